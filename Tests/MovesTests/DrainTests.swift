@@ -105,6 +105,18 @@ struct DrainTests {
         #expect(workload.pods.map(\.metadata.uid) == [old.metadata.uid])
     }
 
+    @Test("evicts no second pod if only the first replacement shows that the sidecar is missing")
+    func lostSidecarBehindQuota() async throws {
+        let workload = try ModelWorkload("w0", replicas: 4, cpu: "1", allowsSurge: true)
+        workload.injectsSidecar = true
+        let world = try await RebalancingWorld(seed: 1, nodes: 2, [workload])
+        workload.injectsSidecar = false
+        workload.rejectsDryRuns = true
+        let command = drain(world)
+        try await world.run(seconds: 300) { _ in command.result != nil }
+        #expect(world.evictions == 1 && staying(command).map { $0.contains("lacks the container proxy") } == [true])
+    }
+
     @Test("waits for a webhook that answers 429", arguments: [false, true], [false, true])
     func busyWebhook(surges: Bool, forbidsNodeNames: Bool) async throws {
         let world = try await RebalancingWorld.even(nodes: 2, workloads: 1, replicas: 2, surges: surges)
@@ -116,6 +128,20 @@ struct DrainTests {
         world.denied = []
         try await world.run(seconds: 60) { _ in command.result != nil }
         #expect(command.hasSucceeded && world.violations == [])
+    }
+
+    @Test("lets a later run undo a surge whose eviction is never allowed")
+    func abandonedBehindWebhook() async throws {
+        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1)
+        world.forbidsNodeNames = true
+        world.denied = ["w0"]
+        _ = drain(world)
+        try await world.run(seconds: 20)
+        world.crash()
+        try await world.run(seconds: 1)
+        #expect(world.workloads[0].pods.count == 2)
+        world.startCommand()
+        try await finish(world)
     }
 
     @Test(
@@ -131,9 +157,10 @@ struct DrainTests {
             staying(command).map { $0.contains(reason) && $0.contains("downtime") } == [true], "\(staying(command))")
     }
 
-    @Test("takes a Service's last endpoint only if the plan has listed it", arguments: [false, true], [false, true])
-    func primary(surges: Bool, isListed: Bool) async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3, surges: surges)
+    @Test("takes a Service's last endpoint only if the plan has listed it", arguments: 0...2, [false, true])
+    func primary(way: Int, isListed: Bool) async throws {
+        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3, surges: way < 2)
+        world.forbidsNodeNames = way == 1
         world.services[PodName("default", "primary")] = ["role": "primary"]
         let name = world.workloads[0].pods[0].metadata.name
         func promote() { world.workloads[0].change(pod: name) { $0.metadata.labels["role"] = "primary" } }

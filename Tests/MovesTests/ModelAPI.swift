@@ -49,7 +49,7 @@ final class ModelAPI: APIClient, @unchecked Sendable {
     func create(_ object: Message, at address: ResourceAddress, _ options: WriteOptions) throws(APIError) -> Message {
         let pod = CoreV1.Pod(unchecked: object)
         let workload: ModelWorkload = try workload(of: pod.metadata.generateName)
-        if workload.hasFullQuota { throw RebalancingWorld.quotaError }
+        if workload.hasFullQuota || workload.rejectsDryRuns { throw RebalancingWorld.quotaError }
         if world.forbidsNodeNames, !pod.spec.nodeName.isEmpty { throw .badRequest("nodeName is forbidden") }
         if options.isDryRun { return workload.admitted(pod, isDryRun: true).tree }
         try world.write { () throws(APIError) in

@@ -27,6 +27,8 @@ final class ModelWorkload {
     /// Whether admission adds a sidecar to new pods.
     var injectsSidecar = false
     var injectsInDryRuns = false
+    /// As a quota does that has room for the replicas only.
+    var rejectsDryRuns = false
     /// A pod whose eviction the controller sees late, as it was before.
     private var stale: (pod: CoreV1.Pod, until: Timestamp)?
     private var evictions: Set<String> = []

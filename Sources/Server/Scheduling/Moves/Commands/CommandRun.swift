@@ -38,7 +38,6 @@ struct CommandRun<Cluster: CommandedCluster> {
     /// The nodes that the cluster's scheduler should avoid.
     private var avoidedNodes: Set<String> = []
     private var announced: Set<String> = []
-    private var startedAt = Timestamp.zero
     private var stoppedAt: Timestamp?
 
     /// - Throws: 422 for an invalid option.
@@ -90,7 +89,7 @@ struct CommandRun<Cluster: CommandedCluster> {
 
     /// Limits the run to what the plan has shown, and marks the nodes.
     mutating func start() async throws(APIError) {
-        startedAt = now
+        cluster.request.startedAt = now
         lastProgressAt = now
         cluster.request.evictablePods = Set(report.pods.filter { $0.way == .eviction }.map(\.uid))
         if let drain = settings.drain {
@@ -122,7 +121,7 @@ struct CommandRun<Cluster: CommandedCluster> {
             let start: String =
                 move.hasTarget ? "starting a replacement on \(move.to)" : "its ReplicaSet starts a replacement"
             sayOnce("\(move.pod): \(move.surges ? start : "evicted from \(move.from)")")
-            if let obstacle = entry.obstacle { sayOnce("waiting: pod \(move.pod) stays while \(obstacle)") }
+            if let line = entry.waitingLine { sayOnce(line) }
         }
         if !running.isEmpty { lastProgressAt = now }
         noteAwaitedTurn()
@@ -144,7 +143,7 @@ struct CommandRun<Cluster: CommandedCluster> {
 
     private func reasonToStop(isInterrupted: Bool) -> String? {
         if isInterrupted { return "the command was interrupted" }
-        if let timeout = settings.timeout, now - startedAt > timeout { return "--timeout has passed" }
+        if let timeout = settings.timeout, now - cluster.request.startedAt > timeout { return "--timeout has passed" }
         return rebalancer.progress.failures.pause == nil ? nil : rebalancer.progress.failures.lastFailure
     }
 
@@ -224,7 +223,13 @@ struct CommandRun<Cluster: CommandedCluster> {
         if let obstacle = progress.running.first(where: { $0.move.uid == pod.uid })?.obstacle {
             return pod.way == .surge && pod.to.isEmpty && !pod.reason.isEmpty ? "\(obstacle) (\(pod.reason))" : obstacle
         }
-        if let message = progress.unplaced.delays[pod.uid]?.message ?? skip(of: pod.owner)?.message { return message }
+        let delay: (message: String, isLasting: Bool)? = progress.unplaced.delays[pod.uid]
+        if let other = progress.running.first(where: { $0.owner == pod.owner && $0.move.uid != pod.uid }),
+            delay?.isLasting != true
+        {
+            return "to avoid downtime, it waits for the replacement of pod \(other.move.pod)"
+        }
+        if let message = delay?.message ?? skip(of: pod.owner)?.message { return message }
         guard pod.way != .stay else { return nil }
         if let message = progress.drain.cause(of: pod.name)?.explanation { return message }
         let queue: ConsolidationQueue = progress.consolidation
@@ -246,4 +251,8 @@ struct CommandRun<Cluster: CommandedCluster> {
     mutating func sayOnce(_ line: String) {
         if announced.insert(line).inserted { cluster.say(line) }
     }
+}
+
+extension RunningMove {
+    var waitingLine: String? { obstacle.map { "waiting: pod \(move.pod) stays while \($0)" } }
 }

@@ -84,9 +84,13 @@ package struct MoveCommand {
         console.say("\(found). Ending \(count == 1 ? "it" : "them") first, or leaving that to the run if it is active.")
         var recovery = await CommandRun.recovery(of: cluster, settings)
         let began: Duration = time.uptime
+        var said: Set<String> = []
         repeat {
             if let timeout = settings.timeout, time.uptime - began > timeout { cluster.request.isStopping = true }
             await recovery.step()
+            for line in recovery.progress.running.compactMap(\.waitingLine) where said.insert(line).inserted {
+                console.say(line)
+            }
             try await pause()
         } while recovery.awaitsMoves(before: settings)
         if !recovery.progress.running.isEmpty { console.say("The other run is active, and keeps its moves.") }

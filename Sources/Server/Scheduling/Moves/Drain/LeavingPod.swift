@@ -16,12 +16,13 @@ struct LeavingPod: Sendable {
     private(set) var serving: Int = 0
     private(set) var servingElsewhere: Int = 0
     /// nil for a controller that is not watched.
-    private(set) var replicas: Int?
-    private(set) var isSettled: Bool = true
+    private(set) var controller: OwnerDescription?
     private(set) var needsMajority: Bool = false
     private(set) var hasOpenSurge: Bool = false
     /// Whether its ReplicaSet can start a replacement elsewhere while it runs.
     private(set) var canSurge: Bool = false
+    /// Whether a surge would not satisfy its budget.
+    private(set) var isKeptByBudget: Bool = false
     /// What its eviction would leave without a ready pod.
     private(set) var outages: [String] = []
 
@@ -37,18 +38,17 @@ struct LeavingPod: Sendable {
         isActive = !pod.isTerminating
         outages = engine.outages(byRemoving: pod, replacement: nil, after: departures)
         guard let uid = pod.owner else { return }
-        let controller: OwnerDescription? = conditions.owners[uid]
+        controller = conditions.owners[uid]
         let ready: [PodDescription] = engine.servingPods(ofOwner: uid).filter { departures[$0.uid] != .some(nil) }
         owner = uid
         hasOpenSurge = engine.hasOpenSurge(pod, controller)
         isServing = pod.isLongRunning && ready.contains { $0.uid == pod.uid }
         serving = ready.count
         servingElsewhere = ready.count { $0.nodeName != move.from }
-        replicas = controller?.replicas
-        isSettled = controller?.isSettled ?? true
         needsMajority = pod.needsMajority
         let isFree: Bool =
             [nil, .optedOut].contains(pod.mobility.anchor) && controller?.templateDemand?.nodeName == nil
         canSurge = isServing && isFree && pod.keepsNodeInUse && pod.extraPodObstacle(controller) == nil
+        isKeptByBudget = canSurge && engine.isKeptByBudget(pod, replacement: pod.replacementLabels(controller))
     }
 }

@@ -30,9 +30,11 @@ extension Rebalancer {
                 await detach(move)
                 continue
             }
+            let workload: OwnerDescription =
+                pod.controller ?? OwnerDescription(replicas: progress.unplaced.replicas(of: pod))
             let turn: EvictionTurn = EvictionTurn(
-                move: move, replicas: progress.unplaced.replicas(of: pod), readyMin: readyMin,
-                probation: progress.request.probation, now: now)
+                move: move, workload: workload, readyMin: readyMin,
+                request: progress.request, now: now)
             await beginEviction(move, pod.isServing ? turn : nil)
         }
     }
@@ -49,7 +51,7 @@ extension Rebalancer {
             return nil
         }
         var isAwaited: Bool = progress.unplaced.holds(pod, wasComplete: reason != .workloadNotReady, now: now)
-        var message: String = "pod \(pod.move.pod) moves when \(pod.workload ?? "its workload") is fully ready"
+        var message: String = "to avoid downtime, it waits until \(pod.workload ?? "its workload") is fully ready"
         if case .needed(let reason) = way {
             message = reason
             if !isAwaited { isAwaited = await awaitsReplacement(beside: pod) }
@@ -64,11 +66,8 @@ extension Rebalancer {
     private func awaitsReplacement(beside pod: LeavingPod) async -> Bool {
         let owners: Set<String> = progress.unplaced.disrupted.union([pod.owner]).filter(
             progress.unplaced.getsReplacements)
-        return await ask { engine, conditions in
-            engine.hasStartingPod(
-                of: owners, pendingSeconds: Detachment.placementMax.components.seconds,
-                startSeconds: EvictionTurn.startMax.components.seconds, nowSeconds: conditions.nowSeconds)
-        } == true
+        let seconds: Int = Int(Detachment.placementMax.components.seconds)
+        return await ask { $0.hasStartingPod(of: owners, pendingSeconds: seconds, $1) } == true
     }
 
     private mutating func passesDryRun(_ move: PodMove, of owner: String) async -> Bool {

@@ -72,7 +72,9 @@ struct UnplacedPods {
 
     // MARK: Decisions
 
-    func replicas(of pod: LeavingPod) -> Int { pod.replicas ?? max(pod.serving, workloads[pod.owner]?.servingMax ?? 0) }
+    func replicas(of pod: LeavingPod) -> Int {
+        pod.controller?.replicas ?? max(pod.serving, workloads[pod.owner]?.servingMax ?? 0)
+    }
 
     /// - Parameters:
     ///   - cause: Why the plan has no target for it.
@@ -82,7 +84,7 @@ struct UnplacedPods {
         workload.servingMax = max(workload.servingMax, pod.serving)
         workloads[pod.owner] = workload
         if let refusal = refusals[pod.move.uid] ?? workload.refusal { return .refused(refusal) }
-        if pod.canSurge, workload.surges { return .surge }
+        if pod.canSurge, workload.surges, !pod.isKeptByBudget { return .surge }
         let lead: String = (workload.reason ?? cause).map { "\($0), and " } ?? ""
         let mayGoDown: Bool = !pod.canSurge && pod.workload.flatMap { accepted?.contains($0) } != false
         if pod.isServing, !mayGoDown, pod.serving == 1 || !workload.getsReplacements && pod.servingElsewhere == 0 {
@@ -108,7 +110,7 @@ struct UnplacedPods {
     /// - Parameter wasComplete: Whether the plan has found the workload complete.
     mutating func holds(_ pod: LeavingPod, wasComplete: Bool, now: Timestamp) -> Bool {
         guard pod.isServing else { return false }
-        guard !wasComplete || !pod.isSettled || pod.serving < replicas(of: pod) else {
+        guard !wasComplete || pod.controller?.isSettled == false || pod.serving < replicas(of: pod) else {
             noteComplete(pod.owner)
             return false
         }

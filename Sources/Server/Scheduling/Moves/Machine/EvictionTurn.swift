@@ -15,9 +15,10 @@ struct EvictionTurn {
     /// For how long a mark counts. A killed run leaves its mark behind.
     private static let markSeconds: Int64 = 30
 
-    /// How long a new pod is waited for: to get a node, and to become ready there.
+    /// How long a new pod is waited for to get a node.
     private static let placementMax: Duration = .seconds(30)
-    static let startMax: Duration = .seconds(600)
+    /// How long a run waits for a pod that is older than the run, and may never become ready.
+    private static let earlierStartMax: Duration = .seconds(60)
 
     struct Obstacle: Equatable {
         var message: String
@@ -26,12 +27,14 @@ struct EvictionTurn {
     }
 
     let move: PodMove
-    let replicas: Int
+    let workload: OwnerDescription
     /// How many other pods of the workload must be ready.
     let readyMin: Int
-    let probation: Duration
+    let request: RebalanceRequest
     let now: Timestamp
 
+    private var replicas: Int { workload.replicas }
+    private var probation: Duration { request.probation }
     private var isNeeded: Bool { replicas > 1 || readyMin > 0 }
 
     /// Returns why the pod has to wait. Otherwise, the pod may be left with a mark.
@@ -71,12 +74,16 @@ struct EvictionTurn {
         let siblings: [CoreV1.Pod] = pods.filter { $0.controller?.uid ?? "" == owner && $0.metadata.uid != move.uid }
         let others: [CoreV1.Pod] = siblings.filter { !$0.isTerminating && $0.readyCondition != nil }
         if others.count + 1 < replicas, siblings.contains(where: isInTransition) {
-            return Obstacle(message: "its workload is not fully ready")
+            return Obstacle(message: "a pod of its workload is starting or ending, to avoid downtime")
         }
         guard others.count >= readyMin else {
             let message: String =
                 "its workload has \(others.count.counting("other ready pod")), and needs \(readyMin) to avoid downtime"
             return Obstacle(message: message, isPassing: false)
+        }
+        for other in others where isReplacement(other, like: pod) {
+            guard let loss = other.loss(since: pod, comparesSecurity: true) else { continue }
+            return Obstacle(message: "the new pod \(other.metadata.name) lacks \(loss)", isPassing: false)
         }
         if let other = others.first(where: isMarked) {
             return Obstacle(message: "another run is evicting \(other.metadata.name)")
@@ -85,12 +92,23 @@ struct EvictionTurn {
             .map { Obstacle(message: "\($0.metadata.name) is in its probation") }
     }
 
+    /// Whether a pod was made during this run, from the same template. It shows what admission does even if a full quota
+    /// has rejected the dry run.
+    private func isReplacement(_ other: CoreV1.Pod, like pod: CoreV1.Pod) -> Bool {
+        let revision: String = pod.controller?.kind == "StatefulSet" ? "controller-revision-hash" : "pod-template-hash"
+        guard let label = pod.metadata.label(revision), other.metadata.label(revision) == label else { return false }
+        return other.metadata.creationTimestamp ?? .zero >= request.startedAt.wholeSeconds
+    }
+
     /// Whether a pod is about to end or to become ready.
     private func isInTransition(_ pod: CoreV1.Pod) -> Bool {
         if let due = pod.metadata.deletionTimestamp { return now - due < Self.placementMax }
         guard pod.readyCondition == nil, !pod.hasEnded, !pod.hasRestarted, pod.startFailure == nil else { return false }
-        let limit: Duration = pod.spec.nodeName.isEmpty ? Self.placementMax : Self.startMax
-        return now - (pod.metadata.creationTimestamp ?? .zero) < limit
+        let limit: Duration = pod.spec.nodeName.isEmpty ? Self.placementMax : .seconds(workload.startSecondsMax)
+        let createdAt: Timestamp = pod.metadata.creationTimestamp ?? .zero
+        let isRecent: Bool =
+            createdAt >= request.startedAt.wholeSeconds || now - request.startedAt < Self.earlierStartMax
+        return isRecent && now - createdAt < limit
     }
 
     private func isMarked(_ pod: CoreV1.Pod) -> Bool {

@@ -42,7 +42,8 @@ struct MoveTerms: Equatable, Sendable {
         case (.command, _):
             isWanted = !request.isStopping && !isPaused
             takesTurns = true
-            waitsForWebhooks = queue == .drain
+            // A run that only ends the moves of another one must come to its own.
+            waitsForWebhooks = queue == .drain && request.drainedNodes != nil
             triesOtherWays = queue == .drain
             watchesReplacement = queue == .consolidation
             skipDuration = .seconds(365 * 24 * 3600)

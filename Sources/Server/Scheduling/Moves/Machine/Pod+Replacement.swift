@@ -3,6 +3,10 @@ import SchedulerEngine
 import Wire
 
 extension CoreV1.Pod {
+    /// What a StatefulSet adds to the labels of its template.
+    private static let memberLabels: Set<String> = [
+        "statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index", "controller-revision-hash",
+    ]
     private static let startFailures: Set<String> = [
         "ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError",
         "CreateContainerError", "RunContainerError", "CrashLoopBackOff",
@@ -31,7 +35,8 @@ extension CoreV1.Pod {
         var pod = CoreV1.Pod()
         pod.metadata.namespace = metadata.namespace
         pod.metadata.generateName = metadata.generateName.isEmpty ? metadata.name : metadata.generateName
-        pod.metadata.labels = metadata.labels.merging(template?.metadata.labels ?? [:]) { $1 }
+        let kept: [String: String] = metadata.labels.filter { template == nil || Self.memberLabels.contains($0.key) }
+        pod.metadata.labels = kept.merging(template?.metadata.labels ?? [:]) { $1 }
         pod.metadata.annotations = (template?.metadata ?? metadata).annotations
         pod.metadata.ownerReferences = metadata.ownerReferences.map { reference in
             // Blocking the deletion needs a permission on the owner.

@@ -62,7 +62,7 @@ struct RebalanceProgress {
     /// nil for an invalid one.
     private var windows: [RebalanceWindow?] = []
     private var isWindowOpen = true
-    /// By namespace: when it last had an extra pod.
+    /// By namespace: when it last had an extra pod that was going to return its quota.
     private var lastSurges: [String: Timestamp] = [:]
 
     /// Continues where another leader has stopped.
@@ -122,7 +122,7 @@ struct RebalanceProgress {
         case .consolidation: consolidation.note(event, of: move, now: now)
         case .drain:
             drain.note(event, of: move)
-            unplaced.note(event, of: move, now: now)
+            if terms(of: move).triesOtherWays { unplaced.note(event, of: move, now: now) }
         }
     }
 
@@ -251,10 +251,10 @@ extension RebalanceProgress {
     /// nil if the move needs none.
     func turn(of move: PodMove, now: Timestamp) -> EvictionTurn? {
         guard terms(of: move).takesTurns, let owner = running.first(where: { $0.move == move })?.owner,
-            let replicas = owners[owner]?.replicas
+            let workload = owners[owner]
         else { return nil }
         return EvictionTurn(
-            move: move, replicas: replicas, readyMin: replicas - 1, probation: request.probation, now: now)
+            move: move, workload: workload, readyMin: workload.replicas - 1, request: request, now: now)
     }
 
     /// Records that the eviction of a move was sent, and not rejected. Without a target, there is nothing to follow.
@@ -372,7 +372,7 @@ extension RebalanceProgress {
         else { return }
         if running[index].phase == .reserved { note(.tookEffect, of: record.move, now: now) }
         running[index].phase = .surging(surge)
-        lastSurges[record.move.pod.namespace] = now
+        if !surge.isToldToWait { lastSurges[record.move.pod.namespace] = now }
     }
 
     mutating func adopt(_ detachment: Detachment) {
@@ -388,7 +388,7 @@ extension RebalanceProgress {
         let move: PodMove = detachment.record.move
         guard let index = running.firstIndex(where: { $0.move == move }) else { return }
         running[index].phase = .detached(detachment)
-        lastSurges[move.pod.namespace] = now
+        if !detachment.isToldToWait { lastSurges[move.pod.namespace] = now }
     }
 
     mutating func note(_ read: RunningMove.Read, of entry: RunningMove) {

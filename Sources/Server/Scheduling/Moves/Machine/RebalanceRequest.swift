@@ -29,6 +29,8 @@ struct RebalanceRequest: Equatable, Sendable {
     var probation: Duration = defaultProbation
     /// A command follows one plan, and has no control over the scheduler.
     var mover = SurgeRecord.Mover.policy
+    /// When a command began to move pods.
+    var startedAt: Timestamp = .zero
     /// Whether a command is undoing its open moves.
     var isStopping = false
     /// For `martlet drain`: the nodes to drain, instead of all that are leaving.

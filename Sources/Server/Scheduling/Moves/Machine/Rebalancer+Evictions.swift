@@ -29,7 +29,7 @@ extension Rebalancer {
                 return .unknown
             }
             let terms: MoveTerms = progress.terms(of: move)
-            if terms.waitsForWebhooks, terms.waits(after: error) {
+            if !move.surges, terms.waitsForWebhooks, terms.waits(after: error) {
                 awaitedTurn = ("pod \(move.pod) cannot be evicted yet: \(error.message)", now)
             }
             await release(turn)

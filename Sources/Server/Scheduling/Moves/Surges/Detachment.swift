@@ -49,7 +49,7 @@ struct Detachment: Equatable, Sendable {
     var ending: RunningMove.Step?
     /// Why the old pod stays for now.
     var obstacle: String?
-    /// Whether the last eviction has got the status 429.
+    /// Whether that is a 429 for which the move waits without a limit.
     var isToldToWait: Bool = false
     /// Whether the old pod is known to have been detached.
     var isDetached: Bool = true

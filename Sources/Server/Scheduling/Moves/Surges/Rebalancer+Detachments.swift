@@ -78,7 +78,7 @@ extension Rebalancer {
             if error.isNotFound || error.isConflict { return }
             let reason: String = "it cannot be evicted: \(error.message)"
             detachment.obstacle = reason
-            detachment.isToldToWait = error.code == 429
+            detachment.isToldToWait = error.code == 429 && progress.terms(of: move).waitsForWebhooks
             if error.code != 429 { detachment.ending = .stays(move, reason, .ofPod) }
         }
     }

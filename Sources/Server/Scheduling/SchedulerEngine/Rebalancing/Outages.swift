@@ -84,6 +84,14 @@ extension SchedulerEngine {
         return outages.caused(byRemoving: pod, replacement: replacement, after: departures, in: self)
     }
 
+    /// Whether a budget that allows no disruption keeps a pod in spite of a surge. The extra pod satisfies it only if it
+    /// selects that pod, and the surge causes no outage.
+    public func isKeptByBudget(_ pod: PodDescription, replacement: Labels) -> Bool {
+        let exhausted: [DisruptionBudget] = budgets.values.filter { $0.disruptionsAllowed <= 0 && $0.selects(pod) }
+        guard exhausted.allSatisfy({ $0.selects(replacement) }) else { return true }
+        return !exhausted.isEmpty && !outages(byRemoving: pod, replacement: replacement, after: [:]).isEmpty
+    }
+
     /// The first outage that a move would cause without the user's consent, after the moves that have begun.
     public func unacceptedOutage(by move: PodMove, replacement: Labels?, _ conditions: MoveConditions) -> String? {
         guard let pod = activePod(of: move)?.description else { return nil }

@@ -59,7 +59,8 @@ extension SchedulerEngine {
             let isLasting: Bool = unacceptedOutage(byRemoving: pod, replacement: labels, after: [:], conditions) != nil
             return isLasting ? .outdated : .workloadBusy
         }
-        if let message = budgetObstacle(to: pod, replacement: labels) { return .blocked(message) }
+        let counted: Labels? = labels.flatMap { isKeptByBudget(pod, replacement: $0) ? nil : $0 }
+        if let message = budgetObstacle(to: pod, replacement: counted) { return .blocked(message) }
         guard let target = table.indexByName[move.to] else { return .outdated }
         guard fits(successor(of: entry, like: nil), on: target, without: entry) else {
             return .blocked("pod \(move.pod) does not fit on \(move.to) now")

@@ -60,19 +60,16 @@ extension SchedulerEngine {
 
     /// Whether a new pod of one of these controllers may still become ready.
     ///
-    /// - Parameters:
-    ///   - pendingSeconds: How long it may wait for a node.
-    ///   - startSeconds: How long it may take altogether.
-    public func hasStartingPod(of owners: Set<String>, pendingSeconds: Int64, startSeconds: Int64, nowSeconds: Int64)
-        -> Bool
-    {
+    /// - Parameter pendingSeconds: How long it may wait for a node at most.
+    public func hasStartingPod(of owners: Set<String>, pendingSeconds: Int, _ conditions: MoveConditions) -> Bool {
         pods.values.contains { entry in
             let pod: PodDescription = entry.description
-            guard !pod.mobility.isReady, !pod.mobility.hasRestarted, !pod.isTerminating,
-                pod.owner.map(owners.contains) == true
+            guard !pod.mobility.isReady, !pod.mobility.hasRestarted, !pod.isTerminating, let owner = pod.owner,
+                owners.contains(owner)
             else { return false }
-            return pod.createdAtSeconds.addingSaturating(pod.nodeName == nil ? pendingSeconds : startSeconds)
-                > nowSeconds
+            let limit: Int = (conditions.owners[owner] ?? OwnerDescription(replicas: 1)).startSecondsMax
+            let seconds: Int = pod.nodeName == nil ? min(pendingSeconds, limit) : limit
+            return pod.createdAtSeconds.addingSaturating(Int64(seconds)) > conditions.nowSeconds
         }
     }
 }

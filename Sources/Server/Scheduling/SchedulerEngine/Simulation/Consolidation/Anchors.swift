@@ -86,7 +86,13 @@ struct Anchors {
             causes += causesOnLeavingNode(of: pod, engine)
         }
         let replacement: Labels? = facts.labelsOfSurge(for: pod)
-        if let cause = budgets.obstacle(to: pod, replacement: replacement) { causes.append(cause) }
+        // The extra pod satisfies a budget only if the surge causes no outage.
+        if let cause = budgets.obstacle(to: pod),
+            budgets.obstacle(to: pod, replacement: replacement) != nil
+                || !outages.caused(byRemoving: pod, replacement: replacement, in: engine).isEmpty
+        {
+            causes.append(cause)
+        }
         if budgets.releases(unready: pod) { return causes }
         let risks: [KeptNode.Cause] = risksToAvailability(of: pod)
         guard risks.isEmpty, causes.allSatisfy({ $0.remedy != nil }),
