@@ -250,3 +250,59 @@ def test_36_single_replicas_end_on_five_nodes_without_a_lost_endpoint(site: Site
     assert {pod["metadata"]["ownerReferences"][0]["kind"] for pod in site.pods()} == {"ReplicaSet"}
     for kind in ("deployments", "replicasets"):
         assert [one["metadata"]["generation"] for one in site.must("GET", f"{APPS}/{kind}")["items"]] == [1] * 36
+
+
+def test_the_plan_lists_the_downtime_of_preempted_pods(site: Site) -> None:
+    site.must("POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "high"}, "value": 1000})
+    with site.only_node() as node:
+        site.serve(["big"], "3", spec={"priorityClassName": "high"})
+    site.serve([f"low{number}" for number in range(NODES - 1)], "3")
+    plan = json.loads(site.martlet("drain", node, "--dry-run", "--json").stdout)
+    [victim] = [app(pod) for pod in site.pods() if [f"default/{pod['metadata']['name']}"] == plan["preempted"]]
+    assert plan["downtime"] == [f"Deployment default/{victim}", f"Service default/{victim}"]
+
+
+def test_the_replica_set_surges_a_pod_with_scheduling_gates(site: Site) -> None:
+    def lift_gates() -> list[Object]:
+        for pod in site.pods():
+            if pod["spec"].get("schedulingGates"):
+                site.must("PATCH", f"{PODS}/{pod['metadata']['name']}", {"spec": {"schedulingGates": None}})
+        return [pod for pod in site.pods() if is_ready(pod)]
+
+    site.create("web", "100m", kind="deployments", spec={"schedulingGates": [{"name": "example.com/gate"}]})
+    [old] = eventually(lift_gates)
+    drain = site.start("drain", old["spec"]["nodeName"], "--probation=1s")
+    eventually(lambda: lift_gates() and drain.poll() is not None)
+    assert drain.returncode == 0 and "No workload has downtime" in drain.stdout.read()
+    assert [is_ready(pod) and pod["spec"]["nodeName"] != old["spec"]["nodeName"] for pod in site.pods()] == [True]
+
+
+# MutatingAdmissionPolicy is newer than the Kubernetes that CI installs.
+@pytest.mark.parametrize("shared_site", ["martlet"], indirect=True)
+@pytest.mark.parametrize(
+    "condition", ["!has(object.spec.nodeName)", "request.userInfo.username.contains('controller')"], ids=["node", "user"]
+)
+def test_a_replacement_keeps_a_label_from_admission(site: Site, condition: str) -> None:
+    admission = "/apis/admissionregistration.k8s.io/v1"
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
+    change = {"expression": "Object{metadata: Object.metadata{labels: {'zone': 'restricted'}}}"}
+    policy = {
+        "matchConstraints": {"resourceRules": [rule]},
+        "matchConditions": [{"name": "only", "expression": condition}],
+        "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": change}],
+        "reinvocationPolicy": "Never",
+    }
+    specs = {"mutatingadmissionpolicies": policy, "mutatingadmissionpolicybindings": {"policyName": "zone"}}
+
+    def labeled_pod() -> Object | None:
+        site.clear()
+        site.run("web", "100m", kind="deployments")
+        return next((pod for pod in site.pods() if "zone" in pod["metadata"]["labels"]), None)
+
+    with contextlib.ExitStack() as stack:
+        for resource, spec in specs.items():
+            site.must("POST", f"{admission}/{resource}", {"metadata": {"name": "zone"}, "spec": spec})
+            stack.callback(site.must, "DELETE", f"{admission}/{resource}/zone")
+        done = site.martlet("drain", eventually(labeled_pod)["spec"]["nodeName"], "--yes", "--probation=0s")
+    assert done.returncode == 0 and "would lack the label zone" in done.stdout, done.stdout
+    assert [pod["metadata"]["labels"].get("zone") for pod in site.pods()] == ["restricted"]

@@ -39,6 +39,18 @@ struct DrainTests {
         #expect(command.hasSucceeded)
     }
 
+    @Test("tries again if the node of the ReplicaSet's pod fails")
+    func failingNode() async throws {
+        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1)
+        world.forbidsNodeNames = true
+        let command = drain(world, probation: 30)
+        try await world.run(seconds: 15)
+        world.set(
+            Taint("node.kubernetes.io/not-ready", "", .noSchedule), true, on: world.workloads[0].pods[1].spec.nodeName)
+        try await finish(world)
+        #expect(command.hasSucceeded && command.output.contains { $0.contains("has failed") })
+    }
+
     @Test("stays harmless through lost requests, crashes, rollouts and scaling")
     func faults() async throws {
         for seed in 1...4 * RebalancingTests.seeds {

@@ -32,7 +32,11 @@ struct MoveText: Sendable {
         func count(_ way: MoveReport.Way) -> Int { report.pods.count { $0.way == way } }
         let ways = "\(count(.surge)) by surge, \(count(.eviction)) by eviction"
         let moved: String = (count(.surge) + count(.eviction)).counting("pod")
-        if isDrain { return ["The drain removes \(moved) (\(ways)), and leaves \(count(.stay))."] }
+        if isDrain {
+            let victims: String = report.victims.pods.map(\.description).joined(separator: ", ")
+            return ["The drain removes \(moved) (\(ways)), and leaves \(count(.stay))."]
+                + (victims.isEmpty ? [] : ["For lack of room, replacements are expected to preempt \(victims)."])
+        }
         guard !report.pods.isEmpty else { return ["No node can be freed."] }
         let nodes = "\(report.plan.freedNodes.count) of \(report.plan.summary.before.nodesInUse.counting("node"))"
         var lines: [String] = ["Moving \(moved) (\(ways)) frees \(nodes) in use."]
@@ -75,6 +79,7 @@ struct MoveText: Sendable {
         fields.add("executed", outcome == .executed)
         fields.add("pods", json: JSONFields.list(pods))
         fields.add("downtime", json: JSONFields.list(report.downtime.map(JSONFields.quoted)))
+        fields.add("preempted", json: JSONFields.list(report.victims.pods.map { JSONFields.quoted("\($0)") }))
         fields.add("freedNodes", json: JSONFields.list(report.freedNodes.map(JSONFields.quoted)))
         if let failure = report.failure { fields.add("failure", failure) }
         fields.add("plan", json: report.plan.tree.jsonText)

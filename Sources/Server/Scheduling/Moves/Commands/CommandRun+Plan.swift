@@ -38,7 +38,25 @@ extension CommandRun {
             report.plan.keptNodes[index].message =
                 skip(of: owner)?.message ?? rebalancer.progress.unplaced.reason(of: owner) ?? node.message
         }
-        if let drain = settings.drain { try await addRest(of: drain, after: departures) }
+        guard let drain = settings.drain else { return }
+        try await addRest(of: drain, &departures)
+        await addVictims(after: departures)
+    }
+
+    private mutating func addVictims(after first: Departures) async {
+        let moves: [PodMove] = report.pods.filter { $0.way != .stay }.map {
+            PodMove(pod: $0.name, uid: $0.uid, from: $0.from, to: $0.to)
+        }
+        let found: (pods: [PodName], outages: [String])? = await rebalancer.ask { engine, _ in
+            let victims: [PodDescription] = engine.victims(of: moves)
+            var departures: Departures = first
+            for pod in victims { departures.updateValue(nil, forKey: pod.uid) }
+            return (
+                victims.map(\.name),
+                victims.flatMap { engine.outages(byRemoving: $0, replacement: nil, after: departures) }
+            )
+        }
+        report.victims = found ?? ([], [])
     }
 
     private var plannedMoves: [PodMove] {
@@ -83,8 +101,7 @@ extension CommandRun {
     }
 
     /// Adds the pods that have no target, and checks the flags that `kubectl drain` asks for.
-    private mutating func addRest(of drain: MoveSettings.Drain, after first: Departures) async throws(APIError) {
-        var departures: Departures = first
+    private mutating func addRest(of drain: MoveSettings.Drain, _ departures: inout Departures) async throws(APIError) {
         let planned: Set<String> = Set(report.pods.map(\.uid))
         for pod in try await pods(of: drain) {
             let uid: String = pod.metadata.uid
@@ -131,8 +148,7 @@ extension CommandRun {
                 return MoveReport.Pod(object, .eviction, "it has ended")
             }
             let why: String = rebalancer.progress.unplaced.reason(of: pod.owner) ?? cause?.explanation ?? ""
-            let risk: String =
-                move.surges && lacksPlace ? "its replacement needs a new node, or preempts other pods" : ""
+            let risk: String = move.surges && reason == .noRoom ? "its replacement waits for room" : ""
             entry.reason = [why, risk, entry.reason].filter { !$0.isEmpty }.joined(separator: "; ")
             return entry
         }

@@ -203,6 +203,10 @@ struct CommandRun<Cluster: CommandedCluster> {
         }
         _ = await refresh()
         if stoppedAt == nil { explainRemainingPods() }
+        let open: Set<String> = Set(rebalancer.progress.running.filter(\.move.surges).map(\.move.uid))
+        for (index, pod) in report.pods.enumerated() where open.contains(pod.uid) && !pod.hasLeft {
+            report.pods[index].reason = "its move could not be undone; run the command again to end it"
+        }
         // Only the replacements of evicted pods were awaited, which `kubectl drain` never does.
         if settings.drain != nil, report.pods.allSatisfy(\.hasLeft) { report.failure = nil }
     }

@@ -33,11 +33,13 @@ package struct MoveReport: Sendable {
 
     package var pods: [Pod] = []
     package var plan = MartletSchedulingV1.SchedulingSimulationStatus()
+    /// The pods that replacements are expected to preempt, and what has no ready pod without them.
+    package var victims: (pods: [PodName], outages: [String]) = ([], [])
     /// Whether a drain lacks one of the flags with which `kubectl drain` confirms a loss.
     package var lacksConsent = false
     /// Why the command has ended early.
     package var failure: String?
 
     /// The workloads, Services and budgets that have no ready pod for a while.
-    package var downtime: [String] { Set(pods.flatMap(\.outages)).sorted() }
+    package var downtime: [String] { Set(pods.flatMap(\.outages) + victims.outages).sorted() }
 }

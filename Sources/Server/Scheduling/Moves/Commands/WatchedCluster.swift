@@ -14,6 +14,7 @@ final class WatchedCluster: CommandedCluster {
     private let settings: MoveSettings
     private let console: any MoveConsole
     private let time: any TimeSource
+    private var warnings: Set<String> = []
 
     /// - Parameter mirror: Has listed all objects.
     init(
@@ -73,7 +74,9 @@ final class WatchedCluster: CommandedCluster {
         }
     }
 
-    func warn(_ message: String) { console.say("warning: \(message)") }
+    func warn(_ message: String) {
+        if warnings.insert(message).inserted { console.say("warning: \(message)") }
+    }
 
     func say(_ line: String) { console.say(line) }
 }

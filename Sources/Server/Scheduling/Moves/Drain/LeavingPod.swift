@@ -46,8 +46,9 @@ struct LeavingPod: Sendable {
         serving = ready.count
         servingElsewhere = ready.count { $0.nodeName != move.from }
         needsMajority = pod.needsMajority
-        let isFree: Bool =
-            [nil, .optedOut].contains(pod.mobility.anchor) && controller?.templateDemand?.nodeName == nil
+        // A new pod gets a new ephemeral volume.
+        let anchors: [PodMobility.Anchor?] = [nil, .optedOut] + (pod.mobility.hasEphemeralClaim ? [.localData] : [])
+        let isFree: Bool = anchors.contains(pod.mobility.anchor) && controller?.templateDemand?.nodeName == nil
         canSurge = isServing && isFree && pod.keepsNodeInUse && pod.extraPodObstacle(controller) == nil
         isKeptByBudget = canSurge && engine.isKeptByBudget(pod, replacement: pod.replacementLabels(controller))
     }

@@ -21,10 +21,8 @@ extension Rebalancer {
             guard !progress.holdsBack(move), !move.surges || surged.insert(move.pod.namespace).inserted else {
                 continue
             }
-            if pod.isServing {
-                tried.insert(pod.owner)
-                guard await passesDryRun(move, of: pod.owner) else { continue }
-            }
+            if pod.isServing { tried.insert(pod.owner) }
+            if pod.isServing || pod.controller != nil, await !passesDryRun(move, of: pod.owner) { continue }
             _ = progress.begin([(move, .possible(owner: pod.owner, surges: move.surges))], now: now)
             guard case .eviction(let readyMin) = way else {
                 await detach(move)
@@ -59,7 +57,7 @@ extension Rebalancer {
             return way
         }
         progress.unplaced.note(delay: message, isLasting: !isAwaited, of: pod.move)
-        if isAwaited { awaitedTurn = ("\(pod.workload ?? "a workload") lacks a ready pod", now) }
+        if isAwaited { awaitedTurn = ("\(pod.workload ?? "a workload") is not fully ready", now) }
         return nil
     }
 
@@ -84,8 +82,8 @@ extension Rebalancer {
 }
 
 extension MartletSchedulingV1.KeptNode {
-    /// nil if the plan only repeats what the command has told it.
+    /// nil if the plan only repeats what the command knows.
     var explanation: String? {
-        [KeptNode.Reason.recentFailure, .outOfScope].map(\.rawValue).contains(reason) ? nil : message
+        [KeptNode.Reason.recentFailure, .outOfScope, .moving].map(\.rawValue).contains(reason) ? nil : message
     }
 }

@@ -85,7 +85,7 @@ struct UnplacedPods {
         workloads[pod.owner] = workload
         if let refusal = refusals[pod.move.uid] ?? workload.refusal { return .refused(refusal) }
         if pod.canSurge, workload.surges, !pod.isKeptByBudget { return .surge }
-        let lead: String = (workload.reason ?? cause).map { "\($0), and " } ?? ""
+        let lead: String = (workload.reason ?? cause).map { "\($0); " } ?? ""
         let mayGoDown: Bool = !pod.canSurge && pod.workload.flatMap { accepted?.contains($0) } != false
         if pod.isServing, !mayGoDown, pod.serving == 1 || !workload.getsReplacements && pod.servingElsewhere == 0 {
             return .needed("\(lead)emptying the node would cause downtime")

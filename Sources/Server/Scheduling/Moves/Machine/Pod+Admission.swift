@@ -7,19 +7,8 @@ import Wire
 extension CoreV1.Pod {
     private static let lossesShownMax: Int = 4
 
-    struct Loss {
-        var text: String
-        /// Whether it has only settings of security contexts, which often depend on who creates a pod.
-        var isOnlyOfSecurity: Bool
-    }
-
     /// Says what `old` has, and this pod from the same template has not; nil if there is nothing.
-    func loss(since old: CoreV1.Pod) -> Loss? {
-        loss(since: old, comparesSecurity: true).map {
-            Loss(text: $0, isOnlyOfSecurity: loss(since: old, comparesSecurity: false) == nil)
-        }
-    }
-
+    ///
     /// - Parameter comparesSecurity: False if the pod that will really replace `old` has another creator than this one.
     func loss(since old: CoreV1.Pod, comparesSecurity: Bool) -> String? {
         let containers: [CoreV1.Container] = spec.initContainers + spec.containers
@@ -44,12 +33,50 @@ extension CoreV1.Pod {
             }
             lost += parts.map { "\($0) of container \(before.name)" }
         }
-        guard !lost.isEmpty else { return nil }
-        let more: Int = lost.count - Self.lossesShownMax
-        return lost.prefix(Self.lossesShownMax).joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
+        return Self.summary(of: lost)
     }
 
-    private static func settings(of old: Message?, lackingIn new: Message?) -> [String] {
+    func lacksContainer(of old: CoreV1.Pod) -> Bool {
+        let names: Set<String> = Set((spec.initContainers + spec.containers).map(\.name))
+        return (old.spec.initContainers + old.spec.containers).contains { !names.contains($0.name) }
+    }
+
+    /// Says what this extra pod lacks, although a pod of the ReplicaSet may get it.
+    ///
+    /// - Parameter ordinary: The result of a dry run with the ReplicaSet as the controller, and without a node.
+    func loss(since old: CoreV1.Pod, besides ordinary: CoreV1.Pod) -> String? {
+        if let loss = loss(since: old, comparesSecurity: true) { return loss }
+        let labels: Set<String> = Set(ordinary.metadata.labels.keys).union(old.admittedLabels).subtracting(
+            metadata.labels.keys)
+        let annotations: Set<String> = Set(ordinary.metadata.annotations.keys).subtracting(metadata.annotations.keys)
+        // These have random names, and are compared above.
+        var rest: CoreV1.PodSpec = ordinary.spec
+        (rest.containers, rest.initContainers, rest.volumes) = ([], [], [])
+        return Self.summary(
+            of: labels.sorted().map { "the label \($0)" } + annotations.sorted().map { "the annotation \($0)" }
+                + Self.settings(of: rest.tree, lackingIn: spec.tree, at: "spec"))
+    }
+
+    /// The labels that no client has set. The binding adds those of the node's topology.
+    private var admittedLabels: [String] {
+        let managed: [String] = metadata.managedFields.map {
+            String(decoding: Value.message($0.tree).json, as: UTF8.self)
+        }
+        guard !managed.isEmpty else { return [] }
+        return metadata.labels.keys.filter { key in
+            !key.hasPrefix("topology.kubernetes.io/") && !managed.contains { $0.contains("\"f:\(key)\"") }
+        }
+    }
+
+    private static func summary(of lost: [String]) -> String? {
+        guard !lost.isEmpty else { return nil }
+        let more: Int = lost.count - lossesShownMax
+        return lost.prefix(lossesShownMax).joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
+    }
+
+    private static func settings(of old: Message?, lackingIn new: Message?, at root: String = "securityContext")
+        -> [String]
+    {
         func leaves(_ value: Value, at path: String) -> [String] {
             switch value {
             case .message(let message):
@@ -60,7 +87,7 @@ extension CoreV1.Pod {
             default: ["\(path)=\(String(decoding: value.json, as: UTF8.self))"]
             }
         }
-        let lists: [[String]] = [old, new].map { $0.map { leaves(.message($0), at: "securityContext") } ?? [] }
+        let lists: [[String]] = [old, new].map { $0.map { leaves(.message($0), at: root) } ?? [] }
         return lists[0].filter { !lists[1].contains($0) }
     }
 }

@@ -25,7 +25,7 @@ struct MoveRejection: Error {
 struct MoveTrial {
     /// As admission has changed it; nil if it was rejected.
     var replacement: PodDescription?
-    /// That rejection. The controller sends another request at another time, which may succeed.
+    /// Why the move may fail. The controller sends another request at another time, which may succeed.
     var doubt: String?
 }
 
@@ -41,7 +41,7 @@ extension RebalancedCluster {
         var trial: MoveTrial = MoveTrial()
         if let set, move.hasTarget {
             trial = try await trySurge(move, of: old, in: set)
-        } else if move.hasTarget || old.controller != nil && old.readyCondition != nil {
+        } else if move.hasTarget || old.controller != nil && !old.hasEnded {
             trial = try await tryReplacement(of: old, move, terms)
         }
         if let set, !move.hasTarget {
@@ -65,15 +65,20 @@ extension RebalancedCluster {
         let name: String = SurgeRecord.replacementName(inSet: set.metadata.name, podUIDs: ["dry run", move.uid])
         let record: SurgeRecord = SurgeRecord(
             move: move, replacement: name, setName: set.metadata.name, setUID: set.metadata.uid, mover: request.mover)
+        let ordinary: CoreV1.Pod
+        do throws(APIError) { ordinary = try await tryCreation(of: old.replacement(from: set.spec.template)) } catch {
+            throw MoveRejection(move, "cannot be replaced", error, .ofWay)
+        }
         let new: CoreV1.Pod
         do throws(APIError) {
             new = try await tryCreation(of: record.newPod(of: set, lease: SurgeLease().renewal(now: now)))
             // Both the end of a surge and its undoing delete a pod.
             let options: DeleteOptions = DeleteOptions(uid: move.uid, isDryRun: true)
             try await client.delete(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, options)
-        } catch { throw MoveRejection(move, "cannot be replaced", error, .ofWay) }
-        if let loss = new.loss(since: old) {
-            throw Self.rejection(of: move, lacking: loss.text, loss.isOnlyOfSecurity ? .ofWay : .ofAdmission)
+        } catch { throw MoveRejection(move, "cannot surge to a named node", error, .ofWay) }
+        if let loss = new.loss(since: old, besides: ordinary) {
+            let cause: APIError = .failure("a pod that Martlet creates would lack \(loss)")
+            throw MoveRejection(move, "cannot surge to a named node", cause, .ofWay)
         }
         try await tryPatch(old, record.marking(old), move, "cannot be changed")
         // The replacement does not exist yet, so the old pod shows whether a pod may get another controller.
@@ -98,10 +103,15 @@ extension RebalancedCluster {
             }
             return MoveTrial(doubt: error.isOfQuota ? nil : "its replacement may be rejected: \(error.message)")
         }
-        if isComparable, let loss = new.loss(since: old, comparesSecurity: false) {
-            throw Self.rejection(of: move, lacking: loss, .ofAdmission)
+        guard isComparable, let loss = new.loss(since: old, comparesSecurity: false) else {
+            return MoveTrial(replacement: describe(new))
         }
-        return MoveTrial(replacement: describe(new))
+        // It may depend on who creates the pod, which a surge finds out without harm.
+        if move.surges, !new.lacksContainer(of: old) {
+            return MoveTrial(replacement: describe(new), doubt: "it stays if its replacement lacks \(loss)")
+        }
+        let cause: APIError = .failure("its replacement would lack \(loss); check the mutating webhooks and policies")
+        throw MoveRejection(move, "cannot be replaced", cause, .ofAdmission)
     }
 
     private func tryCreation(of pod: CoreV1.Pod) async throws(APIError) -> CoreV1.Pod {
@@ -121,10 +131,5 @@ extension RebalancedCluster {
             // The kubelet may just have changed the pod.
             if !error.isConflict { throw MoveRejection(move, predicate, error, .ofWay) }
         }
-    }
-
-    private static func rejection(of move: PodMove, lacking loss: String, _ setback: Setback) -> MoveRejection {
-        let cause: APIError = .failure("its replacement would lack \(loss); check the mutating webhooks and policies")
-        return MoveRejection(move, "cannot be replaced", cause, setback)
     }
 }

@@ -28,15 +28,14 @@ struct RunningMove: Equatable, Sendable {
         }
 
         static func stays(_ move: PodMove, _ reason: String, _ setback: Setback) -> Step {
-            .giveUp("pod \(move.pod) stays, because \(reason)", setback)
+            .giveUp("pod \(move.pod) has not moved, because \(reason)", setback)
         }
 
         /// - Parameter age: Of the move.
         static func failure(of new: CoreV1.Pod, replacing old: CoreV1.Pod?, in move: PodMove, age: Duration) -> Step? {
             // Admission may have changed since the dry run.
-            if let old, let loss = new.loss(since: old) {
-                let mayDependOnCreator: Bool = loss.isOnlyOfSecurity && move.hasTarget
-                return .stays(move, "its replacement lacks \(loss.text)", mayDependOnCreator ? .ofWay : .ofAdmission)
+            if let old, let loss = new.loss(since: old, comparesSecurity: true) {
+                return .stays(move, "its replacement lacks \(loss)", move.hasTarget ? .ofWay : .ofAdmission)
             }
             if new.hasRestarted { return .restarted(move) }
             return age < responseDurationMax ? nil : new.startFailure.map { .cannotStart(move, $0) }

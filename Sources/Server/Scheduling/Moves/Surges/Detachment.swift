@@ -19,8 +19,8 @@ struct Detachment: Equatable, Sendable {
         var old: CoreV1.Pod?
         /// At least the pods of the ReplicaSet.
         var pods: [CoreV1.Pod]
-        /// The UIDs of those that are ready on a healthy node.
-        var serving: Set<String>
+        /// Those of their nodes that have failed.
+        var failedNodes: Set<String>
         var owner: OwnerDescription?
         var isSourceHealthy: Bool
         var isWanted: Bool
@@ -101,7 +101,7 @@ struct Detachment: Equatable, Sendable {
 
     private mutating func follow(_ new: CoreV1.Pod?, _ seen: Observation, now: Timestamp) {
         if new?.spec.nodeName.isEmpty == false { placedAt = placedAt ?? now }
-        guard let new, let ready = new.readyCondition, seen.serving.contains(new.metadata.uid) else {
+        guard let new, let ready = new.readyCondition, !seen.failedNodes.contains(new.spec.nodeName) else {
             readiness = nil
             obstacle = new?.unschedulability == nil ? nil : "no node has room for its replacement"
             return
@@ -128,6 +128,9 @@ struct Detachment: Equatable, Sendable {
         guard let new else {
             let isLate: Bool = now - startedAt > min(limit, RunningMove.responseDurationMax)
             return isLate ? cancelled("the ReplicaSet \(record.setName) creates no pod; see its events") : nil
+        }
+        if seen.failedNodes.contains(new.spec.nodeName) {
+            return cancelled("\(new.spec.nodeName), the node of its replacement, has failed")
         }
         let age: Duration = now - (placedAt ?? now)
         if let failure = RunningMove.Step.failure(of: new, replacing: old, in: move, age: age) { return failure }

@@ -48,10 +48,13 @@ extension Rebalancer {
             if set.metadata.uid == record.setUID { pods = try await cluster.client.pods(of: set) }
         } catch { guard error.isNotFound else { throw error } }
         let old: CoreV1.Pod? = try await cluster.client.pod(named: move.pod)
-        guard let serving = await ask({ engine, _ in Set(engine.servingPods(ofOwner: record.setUID).map(\.uid)) })
-        else { return nil }
+        let nodes: Set<String> = Set((pods ?? []).map(\.spec.nodeName))
+        guard let failed = await ask({ engine, _ in nodes.filter { engine.node(named: $0)?.isHealthy == false } })
+        else {
+            return nil
+        }
         let observation: Detachment.Observation = Detachment.Observation(
-            old: old, pods: pods ?? [], serving: serving, owner: cluster.owners?[record.setUID],
+            old: old, pods: pods ?? [], failedNodes: failed, owner: cluster.owners?[record.setUID],
             isSourceHealthy: surroundings.isSourceHealthy, isWanted: progress.terms(of: move).isWanted,
             probation: progress.request.probation)
         switch detachment.step(observation, now: now) {

@@ -163,7 +163,8 @@ extension Rebalancer {
         let move: PodMove = surge.record.move
         surge.isToldToWait = false
         surge.obstacle = await outageObstacle(to: move, replacedBy: new)
-        guard surge.obstacle == nil else { return }
+        surge.causesOutage = surge.obstacle != nil
+        if surge.causesOutage { return }
         var refused: (text: String, setback: Setback) = ("it cannot be evicted", .ofPod)
         do throws(APIError) {
             try await cluster.evict(move, isDryRun: true)

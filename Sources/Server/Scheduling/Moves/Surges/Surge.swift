@@ -47,6 +47,8 @@ struct Surge: Equatable, Sendable {
     var obstacle: String?
     /// Whether that is a 429 for which the move waits without a limit.
     var isToldToWait: Bool = false
+    /// Whether it is an outage, which no other way would avoid.
+    var causesOutage: Bool = false
     private(set) var handedOverAt: Timestamp?
     /// Whether the replacement is known to have been created.
     var isCreated = true
@@ -118,7 +120,7 @@ struct Surge: Equatable, Sendable {
             guard waited > Self.blockedMax, let obstacle, !isComplete || !isToldToWait else {
                 return isComplete ? .retire(old: old, new: new) : .wait
             }
-            ending = .stays(move, obstacle, .ofWay)
+            ending = .stays(move, obstacle, isComplete && causesOutage ? .ofPod : .ofWay)
         }
         let isNewServing: Bool = readySince != nil
         let isNeeded: Bool =

@@ -85,6 +85,12 @@ struct Anchors {
         if !limits.drainedNodes.isEmpty, !limits.options.isExplicitDrain {
             causes += causesOnLeavingNode(of: pod, engine)
         }
+        // The command lets the ReplicaSet surge.
+        if limits.options.isExplicitDrain, pod.extraPodObstacle(facts.owner(of: pod)) == nil,
+            let obstacle = facts.surgeObstacle(to: pod)
+        {
+            causes.insert(.init(.noSurge, pod: pod.name, "cannot name its node, because \(obstacle)"), at: 0)
+        }
         let replacement: Labels? = facts.labelsOfSurge(for: pod)
         // The extra pod satisfies a budget only if the surge causes no outage.
         if let cause = budgets.obstacle(to: pod),

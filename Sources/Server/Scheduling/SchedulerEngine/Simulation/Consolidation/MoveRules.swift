@@ -93,7 +93,7 @@ extension NodeDescription {
         return marks.contains { mark in !pod.demand.tolerations.contains { $0.tolerates(mark) } }
     }
 
-    var isHealthy: Bool { !taints.contains { Self.unhealthyTaints.contains($0.key) } }
+    public var isHealthy: Bool { !taints.contains { Self.unhealthyTaints.contains($0.key) } }
 
     /// False while Karpenter sets up a node that it manages.
     private var isInitialized: Bool {
