@@ -566,7 +566,7 @@ targets += group(
             "Scheduler",
             uses: """
                 APIClient APIErrors Controllers FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine
-                SeededRandomness StrategyHost Waiting Wire
+                StrategyHost Waiting Wire
                 """),
         tests(
             "SimulatedNodes",
