@@ -280,7 +280,9 @@ def test_the_replica_set_surges_a_pod_with_scheduling_gates(site: Site) -> None:
 # MutatingAdmissionPolicy is newer than the Kubernetes that CI installs.
 @pytest.mark.parametrize("shared_site", ["martlet"], indirect=True)
 @pytest.mark.parametrize(
-    "condition", ["!has(object.spec.nodeName)", "request.userInfo.username.contains('controller')"], ids=["node", "user"]
+    "condition",
+    ["!has(object.spec.nodeName)", "request.userInfo.username.contains('controller')"],
+    ids=["node", "user"],
 )
 def test_a_replacement_keeps_a_label_from_admission(site: Site, condition: str) -> None:
     admission = "/apis/admissionregistration.k8s.io/v1"
