@@ -131,9 +131,14 @@ extension CommandRun {
         // Each failed dry run brings the workload closer to its next way.
         while true {
             switch rebalancer.progress.unplaced.way(of: pod, cause?.explanation, accepted: nil) {
-            case .needed(let message), .refused(let message):
-                var entry = MoveReport.Pod(object, .stay, message)
-                entry.workload = pod.workload ?? entry.workload
+            case .refused(let message): return MoveReport.Pod(staying: object, pod, message)
+            case .needed(let message):
+                var entry = MoveReport.Pod(staying: object, pod, message)
+                // It leaves after all if the other replicas get a node, and a primary's Service is then down.
+                let alone: [String]? = await rebalancer.ask { [move] in
+                    LeavingPod(move, after: [:], in: $0, $1).outages
+                }
+                if let alone, !alone.contains(entry.workload) { entry.outages = alone }
                 return entry
             case let way: move.surges = way == .surge
             }
@@ -152,6 +157,13 @@ extension CommandRun {
             entry.reason = [why, risk, entry.reason].filter { !$0.isEmpty }.joined(separator: "; ")
             return entry
         }
+    }
+}
+
+extension MoveReport.Pod {
+    fileprivate init(staying object: CoreV1.Pod, _ pod: LeavingPod, _ reason: String) {
+        self.init(object, .stay, reason)
+        workload = pod.workload ?? workload
     }
 }
 

@@ -70,7 +70,7 @@ struct Outages {
             groups.append(("PodDisruptionBudget \(namespace)/\(name)", selector))
         }
         groups.removeAll { $0.selector.requirements.contains { Self.memberLabels.contains($0.key) } }
-        groups.sort { $0.title > $1.title }
+        groups.sort { $1.title < $0.title }
         known[key] = groups
         return groups
     }
