@@ -183,7 +183,9 @@ def test_control_characters_of_files_are_escaped(plane):
     for command in ("submit --dry-run", "encode -o encoded", "validate", "validate --json", "decode --json"):
         for file in ("node", "kind"):
             assert_escaped(run(f"martlet-wire {command} -f {file}")[1])
-    for line in ("martlet-wire inspect -f encoded", "martlet dev --from node -- true", 'martlet store verify "$NAME"'):
+    # The twin names the node when it fails to create its Lease, which a shorter command may not wait for.
+    twin = "martlet dev --from node -- sh -c 'until grep -q marked log; do sleep 0.1; done' > log 2>&1; cat log"
+    for line in ("martlet-wire inspect -f encoded", twin, 'martlet store verify "$NAME"'):
         assert_escaped(run(line, NAME=CONTROLS)[1])
     assert json.loads(output("martlet-wire decode --json -f node")) == node
     text = output("martlet-wire decode -f node")
