@@ -2,7 +2,7 @@
 
 import subprocess
 
-from certificates import leaf_key, make_authority, openssl, sign
+from authorities import KUBEADM, Authority, certificates_pem, key_pem, private_key, public_key_pem, write_pem
 from etcd import Etcd
 from evidence import open_log
 from kubectl import Kubectl
@@ -10,35 +10,39 @@ from members import free_ports
 from plane import BIN
 from waiting import PATIENCE_SECONDS
 
-SERVER = "subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth"
-CLIENT = "extendedKeyUsage=clientAuth"
+HOSTS = ("localhost", "127.0.0.1")
 
 
 class Machine:
     """What kubeadm init has left in /etc/kubernetes, and the programs that its manifests name."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, profile=KUBEADM):
         self.folder, self.processes = folder, {}
         self.port, self.controllers, self.scheduler = free_ports(3)
         for part in ("pki", "pki/etcd", "programs"):
             (folder / part).mkdir()
         pki = folder / "pki"
-        authority = make_authority(pki, "ca")
-        sign(pki, authority, "apiserver", "/CN=kube-apiserver", SERVER)
-        sign(pki, authority, "apiserver-kubelet-client", "/O=kubeadm:cluster-admins/CN=client", CLIENT)
-        sign(pki, make_authority(pki, "front-proxy-ca"), "front-proxy-client", "/CN=front-proxy-client", CLIENT)
-        (pki / "sa.key").touch(0o600)
-        (pki / "sa.key").write_bytes(leaf_key("sa"))
-        openssl("rsa", "-in", pki / "sa.key", "-pubout", "-out", pki / "sa.pub")
-        etcd = make_authority(pki / "etcd", "ca")
-        sign(pki / "etcd", etcd, "server", "/CN=etcd", SERVER)
-        sign(pki / "etcd", etcd, "client", "/CN=kube-apiserver-etcd-client", CLIENT)
+        self.authority, self.front_proxy_authority, etcd = (
+            Authority(profile, name, days=7) for name in ("ca", "front-proxy-ca", "etcd-ca")
+        )
+        self.authority.write(pki / "ca")
+        self.authority.issue(pki / "apiserver", "CN=kube-apiserver", *HOSTS)
+        self.authority.issue(pki / "apiserver-kubelet-client", "CN=client,O=kubeadm:cluster-admins")
+        self.front_proxy_authority.write(pki / "front-proxy-ca")
+        self.front_proxy_authority.issue(pki / "front-proxy-client", "CN=front-proxy-client")
+        token_key = private_key(profile.token_key_type, "sa")
+        write_pem(pki / "sa.key", key_pem(token_key, profile.form), profile.form)
+        write_pem(pki / "sa.pub", public_key_pem(token_key), profile.form)
+        # etcd rejects a CA file that also has a key.
+        write_pem(pki / "etcd/ca.crt", certificates_pem(etcd.trusted, profile.form), profile.form)
+        etcd.issue(pki / "etcd/server", "CN=etcd", *HOSTS)
+        etcd.issue(pki / "etcd/client", "CN=kube-apiserver-etcd-client")
         for name, subject in (
-            ("admin", "/O=system:masters/CN=admin"),
-            ("controller-manager", "/CN=system:kube-controller-manager"),
-            ("scheduler", "/CN=system:kube-scheduler"),
+            ("admin", "CN=admin,O=system:masters"),
+            ("controller-manager", "CN=system:kube-controller-manager"),
+            ("scheduler", "CN=system:kube-scheduler"),
         ):
-            sign(pki, authority, name, subject, CLIENT)
+            self.authority.issue(pki / name, subject)
             (folder / f"{name}.conf").write_text(f"""
 apiVersion: v1
 kind: Config

@@ -14,6 +14,7 @@ import pytest
 import yaml
 
 from api_requests import post
+from authorities import FOREIGN
 from certificates import make_authority, sign
 from config_maps import CONFIGMAPS, configmap
 from egress import write_egress
@@ -57,7 +58,7 @@ def findings(*flags):
 
 @pytest.fixture
 def cluster(tmp_path):
-    cluster = MixedCluster(tmp_path)
+    cluster = MixedCluster(tmp_path, FOREIGN)
     yield cluster
     cluster.close()
 
@@ -129,6 +130,7 @@ apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: {re.match(r"v[0-9.]+", version)[0]}
 certificatesDir: {tmp_path}/pki
+encryptionAlgorithm: ECDSA-P384
 networking: {{podSubnet: "10.244.0.0/16,fd00:10:244::/56", serviceSubnet: "10.96.0.0/16,fd00:10:96::/112"}}
 """)
     written = tmp_path / "written"

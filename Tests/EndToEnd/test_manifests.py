@@ -4,6 +4,7 @@ import subprocess
 
 import pytest
 
+from authorities import FOREIGN
 from kubectl import KUBECTLS
 from machine import Machine
 from plane import ControlPlane
@@ -12,7 +13,7 @@ from waiting import PATIENCE_SECONDS, eventually
 
 @pytest.fixture
 def machine(tmp_path):
-    machine = Machine(tmp_path)
+    machine = Machine(tmp_path, FOREIGN)
     yield machine
     for process in machine.processes.values():
         if process.poll() is None:

@@ -7,6 +7,7 @@ import pathlib
 
 import pytest
 
+from authorities import FOREIGN
 from extension import VERSION, Extension
 from upstream import COMPONENTS, CONTROLLERS, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
 
@@ -27,7 +28,7 @@ REVISIONS = "/apis/apps/v1/namespaces/shop/controllerrevisions"
 
 @pytest.fixture
 def cluster(tmp_path):
-    cluster = MixedCluster(tmp_path)
+    cluster = MixedCluster(tmp_path, FOREIGN)
     cluster.extension = Extension(tmp_path)
     yield cluster
     cluster.close()

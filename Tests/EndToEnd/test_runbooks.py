@@ -8,6 +8,7 @@ import shutil
 
 import pytest
 
+from authorities import FOREIGN
 from etcd import Etcd
 from machine import Machine
 from plane import ELECTION_TIMEOUT
@@ -134,7 +135,7 @@ def test_rotate_all_keys(tmp_path):
 @pytest.fixture
 def migrating(tmp_path):
     """A shell in kubeadm's directory. The cluster has run on its etcd with the production settings, and is stopped."""
-    machine = Machine(tmp_path)
+    machine = Machine(tmp_path, FOREIGN)
     for suffix in ("crt", "key"):
         shutil.copy(tmp_path / f"pki/etcd/client.{suffix}", tmp_path / f"pki/apiserver-etcd-client.{suffix}")
     keys = f"--encryption-provider-config {tmp_path}/settings/encryption.yaml"

@@ -11,6 +11,7 @@ import subprocess
 
 import pytest
 
+from authorities import KUBEADM
 from encryption import write
 from evidence import note_response, open_log
 from machine import Machine
@@ -57,15 +58,15 @@ class Process:
 
 
 class MixedCluster(Machine):
-    def __init__(self, folder):
-        super().__init__(folder)
+    def __init__(self, folder, profile=KUBEADM):
+        super().__init__(folder, profile)
         self.running, self.ports = {}, {SERVER: self.port}
         write(folder / "keys.json", "one", identity=True)
         for name in (*COMPONENTS, "martlet-nodes"):
             (folder / "programs" / name).symlink_to((BIN / "martlet").resolve())
         if "user" in ordinary_user():
             hand_over(folder, ordinary_user()["user"])
-        self.tls = ssl.create_default_context(cafile=folder / "pki/ca.crt")
+        self.tls = self.authority.trust_in(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
         self.tls.load_cert_chain(folder / "pki/admin.crt", folder / "pki/admin.key")
 
     def launch(self, name, maker, *flags, environment=None):
