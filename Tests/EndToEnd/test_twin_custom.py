@@ -3,7 +3,6 @@
 MARTLET_TWIN_SEED selects other CRDs, and MARTLET_TWIN_CRDS their number."""
 
 import copy
-import functools
 import json
 import os
 import random
@@ -132,7 +131,7 @@ class Sequence:
             found = []
         else:
             found = differences(self.outcome(0, request, theirs), self.outcome(1, request, ours))
-        known = (self.is_stuck, is_pruned_to_null, self.is_merged_and_pruned_to_null, self.is_pruned_to_default)
+        known = (self.is_stuck, is_pruned_to_null, self.is_pruned_to_default)
         if found and not any(is_known(request, theirs, ours) for is_known in known):
             pytest.fail("\n".join([*self.log, f"    Martlet: {brief(ours.body)}", *found]), pytrace=False)
         if found:
@@ -143,19 +142,6 @@ class Sequence:
         if (theirs.status, ours.status) != (422, 200):
             return False
         return send(self.twins.clusters[0], Request("PATCH", request.path.partition("?")[0], {}, MERGE)).status == 422
-
-    def is_merged_and_pruned_to_null(self, request, theirs, ours):
-        """The same as `is_pruned_to_null`, if the request has null there too: that leaves a stored map's entries."""
-        if request.content_type != APPLY or (theirs.status, ours.status) != (422, 200):
-            return False
-        stored = send(self.twins.clusters[0], Request("GET", request.path.partition("?")[0])).body
-
-        def is_emptied(path):
-            before, after = (functools.reduce(member, path.split("."), body) for body in (stored, ours.body))
-            return isinstance(before, dict | list) and bool(before) and isinstance(after, type(before))
-
-        rejected = re.findall(r'([\w.]+): Invalid value: "null"', theirs.body["message"])
-        return bool(rejected) and all(map(is_emptied, rejected))
 
     def is_pruned_to_default(self, request, theirs, ours):
         """Whether the null of `is_pruned_to_null` has been dropped, or replaced by the emptied object's default."""
@@ -192,15 +178,11 @@ class Sequence:
 
 
 def is_pruned_to_null(request, theirs, ours):
-    """Whether an apply has emptied a list or map, which becomes null in the kube-apiserver here, but not in v1.36."""
+    """Whether an apply has emptied a list or map, which only Kubernetes makes null (api-differences.md)."""
     if request.content_type != APPLY or ours.status >= 500:
         return False
     rejected = re.findall(r'([\w.\[\]]+): Invalid value: "null"', theirs.body.get("message", ""))
     return bool({*rejected, *nulls(theirs.body)} - {*nulls(request.body), *nulls(ours.body)})
-
-
-def member(value, key):
-    return value.get(key) if isinstance(value, dict) else None
 
 
 def nulls(value, path=""):

@@ -136,6 +136,7 @@ extension AppliedConfiguration {
         } else if let last {
             for index in managed.entries.indices { managed.entries[index].load() }
             new = Pruning.prune(new, last.fields, keeping: managed.entries.map(\.fields) + [applied])
+            new = AppliedNulls.set(in: new, written)
         }
         rewritten.subtractSubtrees(ignored)
         var known: [String: FieldChanges?] = [:]
