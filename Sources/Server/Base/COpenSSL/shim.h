@@ -134,6 +134,44 @@ static inline void martlet_ssl_ctx_no_resumption(SSL_CTX *context) {
     SSL_CTX_set_num_tickets(context, 0);
 }
 
+// Of several trusted CAs with one name, OpenSSL takes the first unless key identifiers tell them apart. Go tries all.
+static inline int martlet_find_issuer(X509 **issuer, X509_STORE_CTX *context, X509 *certificate) {
+    STACK_OF(X509) *named = X509_STORE_CTX_get1_certs(context, X509_get_issuer_name(certificate));
+    X509 *found = NULL;
+    for (int index = 0; sk_X509_num(named) > 1 && index < sk_X509_num(named); index++) {
+        X509 *candidate = sk_X509_value(named, index);
+        EVP_PKEY *key = X509_get0_pubkey(candidate);
+        if (found != NULL && X509_cmp_current_time(X509_get0_notAfter(found)) > 0
+            && X509_cmp_current_time(X509_get0_notBefore(found)) < 0) break;
+        ERR_set_mark();
+        if (key != NULL && X509_check_issued(candidate, certificate) == X509_V_OK && X509_verify(certificate, key) == 1)
+            found = candidate;
+        ERR_pop_to_mark();
+    }
+    *issuer = found != NULL && X509_up_ref(found) == 1 ? found : NULL;
+    sk_X509_pop_free(named, X509_free);
+    return *issuer != NULL ? 1 : X509_STORE_CTX_get1_issuer(issuer, context, certificate);
+}
+// Go judges the purpose of a certificate by its extended key usage alone, which may also be "any".
+static inline int martlet_allow_purpose(int is_valid, X509_STORE_CTX *context, uint32_t usage) {
+    if (is_valid || X509_STORE_CTX_get_error(context) != X509_V_ERR_INVALID_PURPOSE) return is_valid;
+    if ((X509_get_extended_key_usage(X509_STORE_CTX_get_current_cert(context)) & (usage | XKU_ANYEKU)) == 0) return 0;
+    X509_STORE_CTX_set_error(context, X509_V_OK);
+    return 1;
+}
+static inline int martlet_allow_client(int is_valid, X509_STORE_CTX *context) {
+    return martlet_allow_purpose(is_valid, context, XKU_SSL_CLIENT);
+}
+static inline int martlet_allow_server(int is_valid, X509_STORE_CTX *context) {
+    return martlet_allow_purpose(is_valid, context, XKU_SSL_SERVER);
+}
+// Has a store verify certificates as Go does. Every certificate in it is trusted, also an intermediate CA.
+static inline void martlet_store_verify_as_go(X509_STORE *store, int of_servers) {
+    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+    X509_STORE_set_get_issuer(store, martlet_find_issuer);
+    X509_STORE_set_verify_cb(store, of_servers ? martlet_allow_server : martlet_allow_client);
+}
+
 // The seconds since 1970 between which all certificates of a verified chain are valid.
 static inline void martlet_chain_validity(X509_STORE_CTX *context, long long *from, long long *until) {
     STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(context);

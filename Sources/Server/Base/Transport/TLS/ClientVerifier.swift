@@ -30,6 +30,7 @@ internal import COpenSSL
         // The formatter would join `unsafe` and the name.
         // swift-format-ignore
         for unsafe authority in unsafe authorities.raw { unsafe X509_STORE_add_cert(store, authority) }
+        unsafe martlet_store_verify_as_go(store, 0)
         unsafe self.store = store
     }
 
@@ -58,7 +59,6 @@ internal import COpenSSL
             return Verdict(certificate: .unverified(reason: "no memory"), validity: refusalValidity)
         }
         unsafe X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_CLIENT)
-        unsafe X509_STORE_CTX_set_flags(context, UInt(X509_V_FLAG_PARTIAL_CHAIN))
         unsafe X509_STORE_CTX_set_time(context, 0, Int(nowSeconds))
         guard unsafe X509_verify_cert(context) == 1 else {
             let reason = verificationText(Int(unsafe X509_STORE_CTX_get_error(context)))

@@ -31,8 +31,7 @@ import Glibc
     init(files: [String], directories: [String]) {
         guard let store = unsafe X509_STORE_new() else { preconditionFailure("no memory") }
         unsafe self.store = store
-        // As in Go, an intermediate CA is trusted without its root.
-        unsafe X509_STORE_set_flags(store, UInt(X509_V_FLAG_PARTIAL_CHAIN))
+        unsafe martlet_store_verify_as_go(store, 1)
         _ = files.first { add(file: $0) }
         for directory in directories {
             for name in Self.names(in: directory) { _ = add(file: "\(directory)/\(name)") }

@@ -23,7 +23,7 @@ import PKI
         unsafe martlet_ssl_ctx_mode(raw)
         unsafe martlet_ssl_ctx_options(raw)
         unsafe martlet_ssl_ctx_no_cache(raw)
-        unsafe martlet_ssl_ctx_groups(raw, "X25519:P-256:P-384")
+        unsafe martlet_ssl_ctx_groups(raw, "X25519:P-256:P-384:P-521")
     }
 
     deinit { unsafe SSL_CTX_free(raw) }
@@ -126,10 +126,7 @@ import PKI
             for unsafe authority in unsafe authorities.raw {
                 unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(context.raw), authority)
             }
-            // As in Go, an intermediate CA is trusted without its root.
-            unsafe X509_STORE_set_flags(
-                SSL_CTX_get_cert_store(context.raw),
-                UInt(X509_V_FLAG_PARTIAL_CHAIN))
+            unsafe martlet_store_verify_as_go(SSL_CTX_get_cert_store(context.raw), 1)
         }
         unsafe SSL_CTX_set_verify(context.raw, verifiesServer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nil)
         return context
