@@ -305,7 +305,7 @@ targets += group(
                 API APIClient APIErrors Authentication Authorization Bulk ByteText Encodings GRPC Kubernetes PKI
                 Registry Transport Wire
                 """, onCallersExecutor),
-        module("InProcess", uses: "API APIClient APIErrors Authentication Registry StoreCore Timeouts Wire"),
+        module("InProcess", uses: "API APIClient APIErrors Authentication Logging Registry StoreCore Timeouts Wire"),
     ])
 
 // MARK: Scheduling
@@ -402,7 +402,7 @@ targets += directory(
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
             AuthorizationWebhooks Backups BuildInfo ByteText CNotices Console Controllers ControlPlane
             CStrategyTemplates Discovery Doctor Encodings Etcd Forwarding Joining KubeClient Kubernetes Logging
-            Manifests Monitoring Moves NodesProgram OfflineValidation OpenIDConnect PKI Posix Registry Scheduler
+            Manifests Monitoring Moves NodesProgram OfflineValidation OpenIDConnect PKI PodSecurity Posix Registry Scheduler
             SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
             WireProgram
             """, onCallersExecutor, linker: standalone))
@@ -549,7 +549,7 @@ targets += group(
         tests("Replica", uses: "Raft Replica StoreCore"),
         tests(
             "Repositories",
-            uses: "CaseFiles Manifests OfflineValidation Posix Repositories SeededRandomness TemporaryFiles",
+            uses: "CaseFiles Manifests OfflineValidation Posix Repositories SeededRandomness TemporaryFiles Wire",
             data: ["Cases"]),
         tests("SchedulerEngine", uses: "CaseFiles SchedulerEngine SchedulerScript SeededRandomness", data: ["Cases"]),
         tests(

@@ -73,9 +73,7 @@ struct Martlet: AsyncParsableCommand {
         let help = Help(words)
         do {
             var command = try parsed(help.words)
-            if command is any ServingCommand || command is ControllerManagerProgram || command is SchedulerProgram {
-                flags.withLock { $0 = FlagValues.all(of: command) }
-            }
+            if command.isComponent { flags.withLock { $0 = FlagValues.all(of: command) } }
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {
@@ -83,9 +81,11 @@ struct Martlet: AsyncParsableCommand {
             }
             ProcessEnd.now(status: 0)
         } catch let end as ExitReason {
+            Warnings.printWaiting()
             LogOutput.writeLine(end.message)
             ProcessEnd.now(status: end.status)
         } catch let error as SettingError {
+            Warnings.printWaiting()
             LogOutput.writeLines("\(error)")
             let servers = ["serve", APIServerProgram.name, ControllerManagerProgram.name, SchedulerProgram.name]
             ProcessEnd.now(status: servers.contains(words.first ?? "") ? ExitReason(error).status : 64)
@@ -147,8 +147,9 @@ struct Martlet: AsyncParsableCommand {
             }
             throw Dev.missingTerminator(in: words, error) ?? SettingError.of(error)
         }
+        if command.isComponent { Warnings.waitForLog() }
         guard let path = (command as? any ServingCommand)?.flags.config else { return command }
-        let settings = try ConfigFile.words(path: path)
+        let settings = try ConfigFile(path: path).words(for: command)
         do { return try parseCommand(words.prefix(1) + settings + words.dropFirst()) } catch {
             throw SettingError("--config", "\(path): \(message(for: error))")
         }
@@ -159,6 +160,13 @@ struct Martlet: AsyncParsableCommand {
     private static func parseCommand(_ words: [String]) throws -> any ParsableCommand {
         guard words.first == "serve" else { return try parseAsRoot(words) }
         do { return try Serve.parse(Array(words.dropFirst())) } catch { return try parseAsRoot(words) }
+    }
+}
+
+extension ParsableCommand {
+    /// Whether it runs a server or a controller, which has a log.
+    fileprivate var isComponent: Bool {
+        self is any ServingCommand || self is ControllerManagerProgram || self is SchedulerProgram
     }
 }
 

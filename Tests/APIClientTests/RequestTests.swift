@@ -45,7 +45,8 @@ struct RequestTests {
         for byte in writer.array() {
             reader.append([byte])
             while let frame = try reader.next() {
-                events.append(try ResponseDecoder(type: CoreV1.Pod.messageType, mediaType: .protobuf).event(frame))
+                let decoder = ResponseDecoder(type: CoreV1.Pod.messageType, mediaType: .protobuf)
+                events.append(try #require(try decoder.event(frame) { Issue.record("\($0)") }))
             }
         }
         #expect(events.count == 2)

@@ -14,7 +14,7 @@ struct AdmissionSettingsTests {
             {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": [
              {"name": "\(plugin)", "configuration": \(configuration)}]}
             """
-        try settings.configure(Value(json: Array(file.utf8))) { (path) throws(AdmissionSettings.Problem) in
+        try settings.configure(Value(json: Array(file.utf8))) { (path, _) throws(AdmissionSettings.Problem) in
             throw AdmissionSettings.Problem(flag: "", problem: path)
         }
         return settings

@@ -1,5 +1,7 @@
 """What martlet serve says of settings that it cannot use, where it can be reached, and how it ends."""
+import json
 import pathlib
+import re
 import signal
 import subprocess
 
@@ -129,3 +131,15 @@ def test_the_kubeconfig_works_wherever_the_server_listens(tmp_path):
         for version in versions:
             assert "namespace/default" in Kubectl(plane, version=version)("get", "ns", "-o", "name")
         assert plane.stop() == 0
+
+
+def test_a_repeated_setting_is_a_warning_and_a_finding(tmp_path):
+    config = tmp_path / "config.yaml"
+    config.write_text("event-ttl: 1h\nnode-eviction-rate: 0.1\nevent-ttl: 2h\n")
+    plane = ControlPlane(tmp_path, "--config", config, "--log-format=json").start()
+    warning = f'{config}: line 3: duplicate key "event-ttl": only its last value is used'
+    assert sum(warning in json.loads(line).values() for line in (tmp_path / "stderr.txt").read_text().splitlines()) == 1
+    assert "event-ttl=2h" in re.sub(r"[ :=]+", "=", plane.curl("/flagz")[1])
+    done = subprocess.run([BIN / "martlet", "doctor", "--kubeconfig", plane.kubeconfig, "--json"], capture_output=True)
+    findings = [(one["check"], one["status"], one["message"]) for one in json.loads(done.stdout)["findings"]]
+    assert ("settings", "problem", warning) in findings

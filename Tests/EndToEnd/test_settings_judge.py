@@ -75,9 +75,16 @@ DIFFERENCES = [
     # Martlet rejects an unknown key in an ABAC policy or a plugin's configuration (docs/access.md). Kubernetes skips
     # the key, so a policy with a misspelled `readonly` permits writes.
     Difference(False, "|".join(["abac", "lenient", *LENIENT_PLUGINS]), "unknown field", lambda case: case.new_paths),
+    # In the same files, Kubernetes reads some keys in any letter case.
+    Difference(
+        False,
+        "|".join(["abac", "audit.yaml", "lenient", *LENIENT_PLUGINS]),
+        "unknown field|takes an? [A-Z]|needs a configuration",
+        lambda case: case.mistake == "wrong case",
+    ),
     # Kubernetes reads an ABAC line without a version in the oldest format, and then permits everything to all
     # authenticated users.
-    Difference(False, "abac", "takes a Policy", lambda case: case.mistake != "wrong case"),
+    Difference(False, "abac", "takes a Policy"),
     # Kubernetes discards a configuration of PodNodeSelector that it cannot read, and then restricts no pod.
     Difference(False, "PodNodeSelector", condition=lambda case: not case.document.is_valid),
     Difference(False, "PodNodeSelector|lenient", 'plugin "PodNodeSelector": .*must be a (map|string)'),

@@ -6,7 +6,10 @@ import Wire
 /// The objects themselves may differ: JSON within JSON is kept as it came and written escaped, and
 /// a quantity that is not there is written as 0, both as Go does it.
 func feedObject(_ input: [UInt8], _ mediaType: MediaType) {
-    if mediaType != .protobuf { _ = try? Documents.split(input) }
+    if mediaType != .protobuf {
+        _ = try? ConfigurationFile(input)
+        _ = try? ConfigurationFile(firstDocumentOf: input)
+    }
     guard let read = try? ObjectCodec.decode(input, mediaType) else { return }
     let written = ObjectCodec.encode(read.object, mediaType, apiVersion: read.apiVersion)
     guard written.count <= InputLimits.objectBytesMax else { return }

@@ -427,7 +427,7 @@ struct SettingsTests {
 @Suite("The file of settings")
 struct ConfigFileTests {
     private func words(_ yaml: String) throws -> [String] {
-        try ConfigFile.words(of: Array(yaml.utf8), path: "f")
+        try ConfigFile(Array(yaml.utf8), path: "f").words(for: Serve.parseQuickly([]))
     }
 
     @Test("has flags by their names")
@@ -447,6 +447,47 @@ struct ConfigFileTests {
         #expect(try words("") == [])
     }
 
+    @Test("takes the value of every flag as the command line does")
+    func everyFlag() throws {
+        let serve = try Serve.parseQuickly([])
+        var (yaml, line): ([String], [String]) = ([], [])
+        for (name, kind) in FlagValues.kinds(of: serve) where name != "config" {
+            if kind == .switch {
+                #expect(try words("\(name): false") == [])
+                yaml.append("\(name): true")
+                line.append("--\(name)")
+                continue
+            }
+            let values =
+                switch kind {
+                case .text, .texts: ["a b", "1.10", "007", "yes", "1e3", "0x1F", "2024-01-02", "10.0.0.0/8"]
+                case .bool, .switch: ["true", "false"]
+                case .fraction: ["0.1", "2"]
+                case .integer: ["3", "4294967296"]
+                }
+            for value in values {
+                let expected = try? GoCommandLine.translated(["--\(name)=\(value)"], for: "serve")
+                #expect((try? words("\(name): \(value)")) == expected, "\(name): \(value)")
+            }
+            guard (try? words("\(name): \(values[0])")) != nil else { continue }
+            yaml.append("\(name): \(values[0])")
+            line += ["--\(name)", values[0]]
+        }
+        #expect(yaml.count > 150)
+        let read = try Serve.parse(words(yaml.joined(separator: "\n")))
+        let given = try Serve.parse(GoCommandLine.translated(line, for: "serve"))
+        #expect(FlagValues.all(of: read) == FlagValues.all(of: given))
+    }
+
+    @Test("has YAML's spellings of numbers and Booleans where a flag takes these")
+    func spellings() throws {
+        #expect(
+            try words("{anonymous-auth: no, simulated-nodes: 1_000, service-account-key-file: [a, b]}") == [
+                "--anonymous-auth=false", "--service-account-key-file=a", "--service-account-key-file=b",
+                "--simulated-nodes=1000",
+            ])
+    }
+
     @Test("may have the scheduler's configuration, alone or beside flags")
     func scheduler() throws {
         let configuration = """
@@ -456,11 +497,11 @@ struct ConfigFileTests {
             """
         for yaml in [configuration, configuration + "\n---\nname: a", "name: a\n---\n" + configuration] {
             #expect(try words(yaml) == (yaml == configuration ? [] : ["--name=a"]))
-            let scheduler = try ConfigFile.scheduler(of: Array(yaml.utf8), path: "f")
+            let scheduler = try ConfigFile(Array(yaml.utf8), path: "f").scheduler()
             #expect(scheduler.profiles.keys.sorted() == ["tight"])
         }
         let error = #expect(throws: SettingError.self) {
-            try ConfigFile.scheduler(of: Array((configuration + "\nplugins: []").utf8), path: "f")
+            try ConfigFile(Array((configuration + "\nplugins: []").utf8), path: "f").scheduler()
         }
         #expect(error.map { "\($0)" } == "--config f: plugins: is not supported")
     }
@@ -480,7 +521,7 @@ struct ConfigFileTests {
             ("- a", "--config f: takes a map of settings"),
             (
                 "listen: {a: b}",
-                "--config f: listen takes a text, a number, true, false or a list of these"
+                "--config f: line 1: listen takes a text, a number, true, false or a list of these"
             ),
             ("config: g", "--config f: a file of settings names no other one"),
             ("tracing-config-file: a", "--tracing-config-file is not supported: Martlet writes no traces"),

@@ -6,14 +6,14 @@ import Testing
 struct TokenTests {
     static let claims = Array(#"{"iss":"https://kubernetes.default.svc","sub":"system:x"}"#.utf8)
 
-    static func makeKey(_ algorithm: SignatureAlgorithm) throws -> PrivateKey {
+    static func makeKey(_ algorithm: TokenAlgorithm) throws -> PrivateKey {
         algorithm == .es256 ? try .makeP256() : try .makeRSA()
     }
 
     @Test(
         "What a key signs, its public half verifies",
-        arguments: [SignatureAlgorithm.es256, .rs256])
-    func roundTrip(algorithm: SignatureAlgorithm) throws {
+        arguments: [TokenAlgorithm.es256, .rs256])
+    func roundTrip(algorithm: TokenAlgorithm) throws {
         let key = try Self.makeKey(algorithm)
         let token = try JSONWebToken.sign(claims: Self.claims, key: key)
         let published = try PublicKey.all(pem: key.publicKey.pem())

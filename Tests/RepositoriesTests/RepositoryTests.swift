@@ -2,11 +2,11 @@ import CaseFiles
 import Manifests
 import OfflineValidation
 import Posix
+@testable import Repositories
 import SeededRandomness
 import TemporaryFiles
 import Testing
-
-@testable import Repositories
+import Wire
 
 /// The repository of a case. A line `file PATH` begins a file. `link PATH TARGET` is a symbolic link, and
 /// `directory PATH` an empty directory.
@@ -129,7 +129,7 @@ private final class Example {
         let app: Chart = try #require(charts.all.first { $0.name == "app" })
         for line in given.expected {
             let parts: [String] = line.split(separator: " => ").map(String.init)
-            let source: Chart? = charts.source(of: try ToolFile(Array(parts[0].utf8)).maps[0], in: app)
+            let source: Chart? = charts.source(of: try ConfigurationFile(whole: Array(parts[0].utf8)).maps[0], in: app)
             #expect(source?.directory.relative(to: example.root) ?? "none" == parts[1], "\(parts[0])")
         }
     }

@@ -23,7 +23,7 @@ struct DocumentsTests {
     /// The line and the JSON of each document, or the error.
     private func said(of file: [UInt8]) -> String {
         do {
-            return try Documents.split(file).map { "\($0.line): \(text($0.json))" }
+            return try ConfigurationFile(file).documents.map { "\($0.outline.line): \(text($0.value.json))" }
                 .joined(separator: "\n")
         } catch {
             return error.description

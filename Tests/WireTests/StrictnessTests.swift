@@ -34,7 +34,6 @@ struct StrictnessTests {
         arguments: [
             ([0x0a, 0x05, 0x01], "byte 1 in metadata: unexpected end"),
             ([0x08, 0x01], "byte 1 in metadata: wire type 0 does not fit the field"),
-            ([0x0a, 0x03, 0x0a, 0x01, 0xff], "byte 4 in metadata.name: a string is not UTF-8"),
             (
                 [0x0a] + [UInt8](repeating: 0xff, count: 11),
                 "byte 1 in metadata: a varint is longer than 64 bits"

@@ -1,3 +1,4 @@
+import PodSecurity
 import Posix
 import Registry
 import Webhooks
@@ -10,8 +11,19 @@ extension AdmissionSettings {
     /// - Returns: Warnings for the log.
     mutating func configure(file path: String) throws(Problem) -> [String] {
         let directory = path.dropLast { $0 != "/" }
-        let warnings = try configure(Self.read(path)) { (inner) throws(Problem) in
-            try Self.read(inner.hasPrefix("/") ? inner : directory + inner)
+        let main: KubernetesFile = try Self.read(path, check: Self.rejectRepeatedKeys)
+        var podSecurityFile: KubernetesFile = main
+        let warnings = try configure(main.value) { (inner, plugin) throws(Problem) in
+            let file: KubernetesFile = try Self.read(inner.hasPrefix("/") ? inner : directory + inner) {
+                (outline) throws(ConfigurationFile.Problem) in
+                if Self.strictPlugins.contains(plugin) { try outline.rejectRepeatedKeys() }
+            }
+            if file.value == .null { file.warn("the file is empty, so \(plugin) has its defaults") }
+            if plugin == "PodSecurity" { podSecurityFile = file }
+            return file.value
+        }
+        for (field, name) in podSecurity.impossibleExemptions {
+            podSecurityFile.warn("\(field) has \"\(name)\", which is no valid name and exempts nothing", about: field)
         }
         if let kubeconfig = imagePolicy?.kubeconfigPath {
             do { imagePolicyBackend = try HTTPImagePolicyBackend(kubeconfigPath: kubeconfig) } catch {
@@ -21,8 +33,22 @@ extension AdmissionSettings {
         return warnings
     }
 
-    private static func read(_ path: String) throws(Problem) -> Value {
-        do { return try Value(yaml: Files.read(path)) } catch {
+    /// The plugins that reject a repeated key in Kubernetes.
+    private static let strictPlugins: Set<String> = ["PodSecurity", "ResourceQuota"]
+
+    /// Kubernetes tolerates repeated keys in the oldest format, which has no kind. In JSON, it leaves those of an
+    /// embedded configuration to its plugin.
+    private static func rejectRepeatedKeys(in outline: Outline) throws(ConfigurationFile.Problem) {
+        guard outline["kind"]?.text == "AdmissionConfiguration" else { return }
+        let lenient: [String] = (outline.isJSON ? outline["plugins"]?.elements ?? [] : []).enumerated()
+            .filter { !strictPlugins.contains($1["name"]?.text ?? "") }.map { "plugins[\($0.offset)].configuration." }
+        try outline.rejectRepeatedKeys { lenient.contains(where: $0.hasPrefix) }
+    }
+
+    private static func read(
+        _ path: String, check: (Outline) throws(ConfigurationFile.Problem) -> Void
+    ) throws(Problem) -> KubernetesFile {
+        do { return try KubernetesFile(Files.read(path), at: path, check: check) } catch {
             throw Problem(flag: "admission-control-config-file", problem: "\(path): \(error)")
         }
     }

@@ -44,7 +44,11 @@ struct AuditFlags: ParsableArguments {
         let (log, webhook) = (try logSettings(), try webhook.settings())
         guard let path = auditPolicyFile else { return nil }
         let policy: AuditPolicy
-        do { policy = try AuditPolicy(Value(yaml: Files.read(path))) } catch {
+        do {
+            let file = try KubernetesFile(Files.read(path), at: path, .takesLastKey)
+            policy = try AuditPolicy(file.value)
+            for field in policy.unknownFields { file.warn("unknown field \(field) has no effect", about: field) }
+        } catch {
             throw SettingError("--audit-policy-file", error is FileError ? "\(error)" : "\(path): \(error)", file: path)
         }
         return log == nil && webhook == nil ? nil : AuditSettings(policy: policy, log: log, webhook: webhook)

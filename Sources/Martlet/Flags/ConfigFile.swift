@@ -1,90 +1,87 @@
+import ArgumentParser
 import ControlPlane
 import Posix
 import Scheduler
 import Wire
 
 /// The file of `--config`: a YAML map of flags' names to values, a KubeSchedulerConfiguration, or both as documents.
-enum ConfigFile {
-    /// Returns the scheduler's configuration in a file, or the default one.
-    static func scheduler(path: String) throws(SettingError) -> SchedulerConfiguration {
+struct ConfigFile {
+    private let path: String
+    private let documents: [ConfigurationFile.Document]
+
+    init(path: String) throws(SettingError) {
         let bytes: [UInt8]
         do { bytes = try Files.read(path) } catch { throw SettingError("--config", cause: error) }
-        return try scheduler(of: bytes, path: path)
+        try self.init(bytes, path: path)
     }
 
-    static func scheduler(of bytes: [UInt8], path: String) throws(SettingError) -> SchedulerConfiguration {
-        let found = try documents(of: bytes, path: path).filter(isForScheduler)
-        if found.count > 1 {
-            throw SettingError("--config", "\(path): has several documents of the kind \(SchedulerConfiguration.kind)")
-        }
-        guard let file = found.first else { return SchedulerConfiguration() }
-        do throws(ConfigurationError) { return try SchedulerConfiguration(file) } catch {
-            throw SettingError("--config", "\(path): \(error)")
-        }
-    }
-
-    private static func isForScheduler(_ document: Value) -> Bool {
-        guard case .map(let map) = document else { return false }
-        return map["kind"] == .string(SchedulerConfiguration.kind)
-    }
-
-    private static func documents(of bytes: [UInt8], path: String) throws(SettingError) -> [Value] {
-        do {
-            var documents: [Value] = []
-            for document in try unsafe YAMLAsJSON.all(of: bytes.span.bytes) {
-                documents.append(try Value(json: document.json))
-            }
-            return documents
+    init(_ bytes: [UInt8], path: String) throws(SettingError) {
+        self.path = path
+        do throws(ConfigurationFile.Problem) {
+            let file = try ConfigurationFile(bytes)
+            documents = file.documents
+            // kube-scheduler rejects a repeated key. Martlet's own settings must keep working with one.
+            for document in documents where Self.isForScheduler(document) { try document.outline.rejectRepeatedKeys() }
+            FileWarnings.shared.record(file, at: path)
         } catch { throw SettingError("--config", "\(path): \(error)") }
     }
 
-    /// Returns the settings of a file as command-line arguments.
-    ///
-    /// - Throws: ``SettingError`` that describes the problem of the file, or names the invalid setting.
-    static func words(path: String) throws(SettingError) -> [String] {
-        let bytes: [UInt8]
-        do { bytes = try Files.read(path) } catch { throw SettingError("--config", cause: error) }
-        return try words(of: bytes, path: path)
+    /// Returns the scheduler's configuration in the file, or the default one.
+    func scheduler() throws(SettingError) -> SchedulerConfiguration {
+        let found: [ConfigurationFile.Document] = documents.filter(Self.isForScheduler)
+        if found.count > 1 { throw problem("has several documents of the kind \(SchedulerConfiguration.kind)") }
+        guard let file = found.first else { return SchedulerConfiguration() }
+        do throws(ConfigurationError) { return try SchedulerConfiguration(file.value) } catch {
+            throw problem("\(error)")
+        }
     }
 
-    /// Flags that are given once for each element of a list, as an element may have commas.
-    private static let repeatedFlags: Set = ["oidc-required-claim"]
-
-    static func words(of bytes: [UInt8], path: String) throws(SettingError) -> [String] {
-        func problem(_ what: String) -> SettingError { SettingError("--config", "\(path): \(what)") }
-        let documents = try documents(of: bytes, path: path).filter { !isForScheduler($0) }
-        guard let settings = documents.first else { return [] }
-        if documents.count > 1 { throw problem("takes one document, found \(documents.count)") }
-        if case .null = settings { return [] }
+    /// Returns the settings as arguments of a command.
+    ///
+    /// - Throws: ``SettingError`` that describes the problem of the file, or names the invalid setting.
+    func words(for command: any ParsableArguments) throws(SettingError) -> [String] {
+        let found: [ConfigurationFile.Document] = documents.filter { !Self.isForScheduler($0) }
+        guard let (settings, outline) = found.first, settings != .null else { return [] }
+        if found.count > 1 { throw problem("takes one document, found \(found.count)") }
         guard case .map(let map) = settings else { throw problem("takes a map of settings") }
-        if let kind = map["kind"], case .string(let kind) = kind {
-            throw problem("settings of the kind \(kind) are not supported")
-        }
+        if case .string(let kind)? = map["kind"] { throw problem("settings of the kind \(kind) are not supported") }
+        let kinds: [String: FlagValues.Kind] = FlagValues.kinds(of: command)
         var words: [String] = []
         for entry in map.entries {
-            let flag = "--\(entry.key)"
+            let written: Outline = outline[entry.key] ?? outline
             if entry.key == "config" { throw problem("a file of settings names no other one") }
-            var values = [entry.value]
-            if repeatedFlags.contains(entry.key), case .list(let elements) = entry.value { values = elements }
-            for value in values {
-                guard let text = text(value) else {
-                    throw problem("\(entry.key) takes a text, a number, true, false or a list of these")
-                }
-                words.append("\(flag)=\(text)")
+            let kind: FlagValues.Kind? = kinds[entry.key.replacing("_", with: "-")]
+            if kind == .switch, case .bool(let isOn) = entry.value {
+                if isOn { words.append("--\(entry.key)") }
+                continue
             }
+            guard let texts = Self.texts(entry.value, written, asWritten: kind == .text || kind == .texts) else {
+                throw problem(
+                    "line \(written.line): \(entry.key) takes a text, a number, true, false or a list of these")
+            }
+            words += (kind == .texts ? texts : [texts.joined(separator: ",")]).map { "--\(entry.key)=\($0)" }
         }
         return try GoCommandLine.translated(words, for: "serve")
     }
 
-    private static func text(_ value: Value) -> String? {
+    /// Returns a value, or the elements of a list.
+    ///
+    /// - Parameter asWritten: Whether `1.10` and `no` are texts. Otherwise they are `1.1` and `false`.
+    private static func texts(_ value: Value, _ outline: Outline, asWritten: Bool) -> [String]? {
         switch value {
-        case .string(let text): return text
-        case .int(let number): return "\(number)"
-        case .bool(let bool): return "\(bool)"
+        case .string(let text): return [text]
+        case .int, .double, .bool:
+            return [(asWritten ? outline.spelling : nil) ?? String(decoding: value.json, as: UTF8.self)]
         case .list(let elements):
-            let texts = elements.map(text)
-            return texts.contains(nil) ? nil : texts.compactMap { $0 }.joined(separator: ",")
+            let texts: [[String]?] = zip(elements, outline.elements).map { Self.texts($0, $1, asWritten: asWritten) }
+            return texts.contains(nil) ? nil : texts.flatMap { $0 ?? [] }
         default: return nil
         }
     }
+
+    private static func isForScheduler(_ document: ConfigurationFile.Document) -> Bool {
+        document.outline["kind"]?.text == SchedulerConfiguration.kind
+    }
+
+    private func problem(_ text: String) -> SettingError { SettingError("--config", "\(path): \(text)") }
 }

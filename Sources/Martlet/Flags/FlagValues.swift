@@ -11,15 +11,45 @@ enum FlagValues {
     /// Returns the values by the names of the flags, without dashes.
     static func all(of command: any ParsableArguments) -> [String: String] {
         var flags: [String: String] = [:]
-        for case (let label?, let property as any ParsedProperty) in Mirror(reflecting: command).children {
+        for (name, property) in properties(of: command) {
             let value: Any = property.wrappedValue
-            if let group = value as? any ParsableArguments {
-                flags.merge(all(of: group)) { $1 }
+            flags[name] = classified.contains(name) && !text(value).isEmpty ? "CLASSIFIED" : text(value)
+        }
+        return flags
+    }
+
+    /// What a flag takes.
+    enum Kind {
+        case text
+        /// The flag can be repeated.
+        case texts
+        case bool, integer, fraction
+        /// The flag takes no value.
+        case `switch`
+    }
+
+    /// Returns the kinds by the names of the flags.
+    static func kinds(of command: any ParsableArguments) -> [String: Kind] {
+        properties(of: command).mapValues { property in
+            let type: Any.Type = type(of: property.wrappedValue as Any)
+            if property is Flag<Bool> { return .switch }
+            if type == [String].self { return .texts }
+            if type == Bool.self || type == Bool?.self { return .bool }
+            if type == Double.self || type == Double?.self { return .fraction }
+            return type == String.self || type == String?.self ? .text : .integer
+        }
+    }
+
+    private static func properties(of command: any ParsableArguments) -> [String: any ParsedProperty] {
+        var flags: [String: any ParsedProperty] = [:]
+        for case (let label?, let property as any ParsedProperty) in Mirror(reflecting: command).children {
+            if let group = property.wrappedValue as? any ParsableArguments {
+                flags.merge(properties(of: group)) { $1 }
                 continue
             }
             // The wrapper of `dataDir` is `_dataDir`, and its flag is `--data-dir`.
             let name: String = label.dropFirst().runes.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
-            flags[name] = classified.contains(name) && !text(value).isEmpty ? "CLASSIFIED" : text(value)
+            flags[name] = property
         }
         return flags
     }

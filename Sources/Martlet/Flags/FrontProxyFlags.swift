@@ -45,9 +45,7 @@ struct FrontProxyFlags: ParsableArguments {
             }
             return nil
         }
-        let authorityPEM = try SettingFile.read(authority, "--requestheader-client-ca-file") {
-            (pem) throws(PKIError) in _ = try Certificate.all(pem: pem)
-        }
+        let authorityPEM = try SettingFile.readAuthorities(authority, "--requestheader-client-ca-file")
         switch (proxyClientCertFile, proxyClientKeyFile) {
         case (nil, nil): return FrontProxyFiles(identity: nil, authorityPEM: authorityPEM)
         case (let certificate?, let key?):

@@ -80,7 +80,7 @@ extension Settings {
         }
         runsControllers = !disabled.contains("controllers")
         runsScheduler = !disabled.contains("scheduler")
-        if let path = serve.config { scheduler = try ConfigFile.scheduler(path: path) }
+        if let path = serve.config { scheduler = try ConfigFile(path: path).scheduler() }
         controllers = try serve.controllers.settings(
             hasSimulatedNodes: simulatedNodes > 0, runsCloud: !disabled.contains("cloud"))
         nodeTemplate = try serve.nodes.template(
@@ -91,9 +91,6 @@ extension Settings {
         log = try Log(format: serve.general.logFormat, flag: "--log-format", verbosity: serve.v)
         audit = try serve.audit.settings(serve.auditWebhook)
         if let warning = serve.audit.warning(serve.auditWebhook) { warnings.append(("audit", warning)) }
-        for field in audit?.policy.unknownFields ?? [] {
-            warnings.append(("audit", "--audit-policy-file: unknown field \(field) has no effect"))
-        }
     }
 
     private mutating func readAPI(_ serve: Serve) throws(SettingError) {
@@ -209,6 +206,7 @@ extension Settings {
                 let file = error is FileError ? "" : "\(path): "
                 throw SettingError("--token-auth-file", file, cause: error)
             }
+            for (line, message) in tokens?.ignored ?? [] { FileWarnings.shared.add(message, line: line, in: path) }
         }
         for path in serve.serviceAccounts.serviceAccountKeyFile {
             if !serviceAccountKeys.isEmpty { serviceAccountKeys.append(UInt8(ascii: "\n")) }
@@ -217,11 +215,7 @@ extension Settings {
             }
         }
         if let path = serve.serviceAccounts.serviceAccountSigningKeyFile {
-            var key: PrivateKey?
-            _ = try SettingFile.read(path, "--service-account-signing-key-file") {
-                (pem) throws(PKIError) in key = try PrivateKey(pem: pem)
-            }
-            serviceAccountSigningKey = key
+            serviceAccountSigningKey = try SettingFile.readTokenKey(path, "--service-account-signing-key-file")
         }
     }
 

@@ -64,7 +64,10 @@ extension ServerFlags.AuthenticationFlags {
 extension ServerFlags.NetworkFlags {
     func clusterEgress() throws(SettingError) -> (any TunnelProxy)? {
         guard let path = egressSelectorConfigFile else { return nil }
-        do { return try EgressFile.clusterProxy(in: try Value(yaml: Files.read(path))) } catch {
+        do {
+            let file: Value = try KubernetesFile(Files.read(path), at: path, .rejectsRepeatedKeys).value
+            return try EgressFile.clusterProxy(in: file)
+        } catch {
             throw SettingError("--egress-selector-config-file", "\(path): \(error)", file: path)
         }
     }

@@ -53,7 +53,8 @@ extension APIServer {
                 foreignUsers: foreignUsers, allowsAnonymous: settings.allowsAnonymous,
                 anonymousPaths: settings.anonymousPaths, audiences: audiences),
             nonResourceEndpoints: NonResourceEndpoints(
-                jsonWebKeys: try PublicKey.jsonWebKeySet(tokenKeys.map(\.key)), issuer: issuers[0],
+                jsonWebKeys: try PublicKey.jsonWebKeySet(tokenKeys.map(\.key)),
+                tokenAlgorithms: Set(tokenKeys.compactMap(\.key.kind.algorithm?.rawValue)), issuer: issuers[0],
                 jsonWebKeysURL: settings.serviceAccountKeysURL, now: { time.now }, serverURL: { startup.serverURL },
                 isLogBlocked: LogOutput.isBlocked),
             registry: registry,

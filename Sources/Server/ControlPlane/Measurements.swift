@@ -1,8 +1,10 @@
 import APIClient
 import Controllers
 import Monitoring
+import Posix
 import Scheduler
 import Synchronization
+import Wire
 
 /// The metrics of the process, for /metrics.
 final class Measurements: Sendable {
@@ -24,6 +26,14 @@ final class Measurements: Sendable {
 
     var families: [MetricFamily] {
         disk.families + workQueues.families + controllers.families + scheduler.families + [features]
-            + certificates.families + network.families + (crashGuard.withLock { $0 }?.families ?? [])
+            + certificates.families + network.families + (crashGuard.withLock { $0 }?.families ?? []) + [fileWarnings]
+    }
+
+    private var fileWarnings: MetricFamily {
+        MetricFamily(
+            "martlet_settings_ignored", .gauge, "Parts of configuration files that have no effect.",
+            FileWarnings.shared.all.map {
+                .init([("file", $0.file), ("problem", $0.problem.description)], .integer(1))
+            })
     }
 }

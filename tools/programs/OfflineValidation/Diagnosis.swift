@@ -13,6 +13,11 @@ struct Diagnosis {
     /// Longer values are left out of messages.
     private static let shownValueBytesMax = 80
 
+    var dialect: [Finding] {
+        manifest.kubectlProblem.map { [Finding(rule: .syntax, severity: .error, line: $0.line, message: $0.problem)] }
+            ?? []
+    }
+
     var duplicates: [Finding] {
         guard let severity = settings.fieldValidation.severity else { return [] }
         return manifest.duplicates.map { path, line in

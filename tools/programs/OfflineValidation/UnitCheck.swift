@@ -133,7 +133,7 @@ struct UnitCheck {
         let manifest: Manifest = versioned.manifest
         let resource = resource(of: manifest)
         let diagnosis = Diagnosis(manifest: manifest, type: resource?.type, settings: settings)
-        add(versioned.findings + diagnosis.duplicates, to: index)
+        add(versioned.findings + diagnosis.dialect + diagnosis.duplicates, to: index)
         guard versioned.isCheckable else {
             return verdicts[index].isSkipped = versioned.findings.allSatisfy { $0.severity == .warning }
         }

@@ -54,23 +54,23 @@ package struct RepositorySettings: Sendable {
 
     package init(_ bytes: [UInt8], file: String) throws(RepositoryError) {
         let root: Path = Path(resolving: ".").appending(file).parent.resolved
-        do throws(ToolFile.Problem) {
-            let nodes: [Node] = try ToolFile(Documents.utf8(bytes)).documents.map { Node(value: $0, outline: $1) }
+        do throws(ConfigurationFile.Problem) {
+            let content = try ConfigurationFile(whole: bytes)
+            let nodes: [Node] = content.documents.map { Node(value: $0, outline: $1) }
             guard let node = nodes.first else { return }
             guard nodes.count == 1 else { throw nodes[1].problem("write the settings as one document") }
-            if let (path, line) = node.outline.duplicates.first {
-                throw ToolFile.Problem(line: line, message: "duplicate key \"\(path)\"")
-            }
+            if let key = content.repeatedKeys.first { throw key }
             try read(node, root: root)
         } catch { throw RepositoryError(.settings, "\(file):\(error.line): \(error.message)") }
     }
 
-    private mutating func read(_ node: Node, root: Path) throws(ToolFile.Problem) {
+    private mutating func read(_ node: Node, root: Path) throws(ConfigurationFile.Problem) {
         self.root = root
         try node.allow("kubernetesVersion", "featureGates", "schemas", "variables", "charts", "exclude")
         kubernetesVersion = try node["kubernetesVersion"]?.text()
         for (name, value) in try node["featureGates"]?.members() ?? [] {
-            featureGates.append("\(name)=\(try value.text())")
+            let text: String = try value.text()
+            featureGates.append("\(name)=\(value.value.scalarText ?? text)")
         }
         for source in node["schemas"]?.elements ?? [] {
             let text: String = try source.text()
@@ -81,7 +81,7 @@ package struct RepositorySettings: Sendable {
         for entry in node["exclude"]?.elements ?? [] { exclusions.append(try Self.exclusion(entry, root: root)) }
     }
 
-    private static func release(_ node: Node, root: Path) throws(ToolFile.Problem) -> Release {
+    private static func release(_ node: Node, root: Path) throws(ConfigurationFile.Problem) -> Release {
         try node.allow("path", "values", "releaseName", "namespace", "apiVersions")
         guard let chart = try node["path"]?.path(in: root), chart.appending(Chart.fileName).isFile else {
             throw node.problem("set path to a directory with a \(Chart.fileName)")
@@ -94,7 +94,7 @@ package struct RepositorySettings: Sendable {
         return release
     }
 
-    private static func exclusion(_ node: Node, root: Path) throws(ToolFile.Problem) -> Exclusion {
+    private static func exclusion(_ node: Node, root: Path) throws(ConfigurationFile.Problem) -> Exclusion {
         var exclusion = Exclusion(root: root)
         if node.value.asString != nil {
             exclusion.paths = try node.patterns()
@@ -148,25 +148,25 @@ private struct Node {
     /// A single value counts as a list of one.
     var elements: [Node] { value.asList.map { zip($0, outline.elements).map(Node.init) } ?? [self] }
 
-    func members() throws(ToolFile.Problem) -> [(String, Node)] {
+    func members() throws(ConfigurationFile.Problem) -> [(String, Node)] {
         guard let map = value.asMap else { throw problem("expected a map of keys and values") }
         return map.entries.map { ($0.key, Node(value: $0.value, outline: outline[$0.key] ?? outline)) }
     }
 
-    func allow(_ keys: String...) throws(ToolFile.Problem) {
+    func allow(_ keys: String...) throws(ConfigurationFile.Problem) {
         for (key, node) in try members() where !keys.contains(key) { throw node.unknown("key", key, known: keys) }
     }
 
-    func text() throws(ToolFile.Problem) -> String {
-        guard let text = value.scalarText else { throw problem("expected a string, a number or a Boolean") }
+    func text() throws(ConfigurationFile.Problem) -> String {
+        guard let text = outline.spelling else { throw problem("expected a string, a number or a Boolean") }
         return text
     }
 
-    func texts() throws(ToolFile.Problem) -> [String] {
-        try elements.map { (node) throws(ToolFile.Problem) in try node.text() }
+    func texts() throws(ConfigurationFile.Problem) -> [String] {
+        try elements.map { (node) throws(ConfigurationFile.Problem) in try node.text() }
     }
 
-    func patterns() throws(ToolFile.Problem) -> [IgnorePattern] {
+    func patterns() throws(ConfigurationFile.Problem) -> [IgnorePattern] {
         let texts: [String] = try texts().map { $0.hasPrefix("./") ? String($0.dropFirst()) : $0 }
         let patterns: [IgnorePattern] = texts.flatMap { IgnorePattern.all(in: Array($0.utf8)) }
         guard patterns.count == texts.count, patterns.first?.isNegated != true else {
@@ -175,15 +175,17 @@ private struct Node {
         return patterns
     }
 
-    func path(in root: Path) throws(ToolFile.Problem) -> Path {
+    func path(in root: Path) throws(ConfigurationFile.Problem) -> Path {
         let path: Path = root.appending(try text())
         guard path.exists else { throw problem("\(path) does not exist: write the path relative to this file") }
         return path.resolved
     }
 
-    func problem(_ message: String) -> ToolFile.Problem { ToolFile.Problem(line: outline.line, message: message) }
+    func problem(_ message: String) -> ConfigurationFile.Problem {
+        ConfigurationFile.Problem(line: outline.line, message: message)
+    }
 
-    func unknown(_ noun: String, _ word: String, known: [String]) -> ToolFile.Problem {
+    func unknown(_ noun: String, _ word: String, known: [String]) -> ConfigurationFile.Problem {
         let meant: String? = Spelling.closest(to: word, in: known).map { "did you mean \"\($0)\"?" }
         return problem("unknown \(noun) \"\(word)\": \(meant ?? "use one of \(known.joined(separator: ", "))")")
     }

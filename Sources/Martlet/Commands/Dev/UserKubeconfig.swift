@@ -29,8 +29,8 @@ struct UserKubeconfig {
         defer { unsafe unlink(lock) }
         let earlier: Value
         do {
-            earlier = Files.exists(path) ? try Value(yaml: Files.read(path)) : .null
-        } catch let error as YAMLError { throw SettingError("--merge-kubeconfig", "\(path): \(error)") }
+            earlier = try KubernetesFile(Files.exists(path) ? Files.read(path) : [], at: path, .takesLastKey).value
+        } catch let error as ConfigurationFile.Problem { throw SettingError("--merge-kubeconfig", "\(path): \(error)") }
         switch earlier {
         case .null, .map: break
         default: throw SettingError("--merge-kubeconfig", "\(path) is not a kubeconfig")

@@ -53,6 +53,7 @@ final class Component: Sendable {
             client = HTTPAPIClient(try ClusterConnection(found, userAgent: userAgent, loops: loops))
         } catch { throw SettingError("--kubeconfig", "\(error)", file: flags.kubeconfig) }
         LoggingSystem.bootstrap { label in LineLogHandler(label: label, settings: log) }
+        Warnings.startLogging()
         if let warning = gates.warning { Logger(label: name).warning("\(warning)") }
         GoCommandLine.logIgnored()
     }

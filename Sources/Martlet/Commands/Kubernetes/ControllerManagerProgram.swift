@@ -68,16 +68,13 @@ struct ControllerManagerProgram: AsyncParsableCommand {
             let certificates = try SettingFile.read(rootCaFile, "--root-ca-file") {
                 (pem) throws(PKIError) in _ = try Certificate.all(pem: pem)
             }
-            settings.rootCertificates = String(decoding: certificates, as: UTF8.self)
+            settings.rootCertificates = String(decoding: Certificate.withoutKeys(certificates), as: UTF8.self)
         }
         settings.applyDefaults = { ObjectRules.applyDefaults(to: &$0) }
         settings.certificateAuthority = try signing.authority()
         settings.signerAuthorities = try signing.signerAuthorities()
         if let path = serviceAccountPrivateKeyFile {
-            var key: PrivateKey?
-            _ = try SettingFile.read(path, "--service-account-private-key-file") {
-                (pem) throws(PKIError) in key = try PrivateKey(pem: pem)
-            }
+            let key: PrivateKey? = try SettingFile.readTokenKey(path, "--service-account-private-key-file")
             if let key { settings.signToken = { claims in try JSONWebToken.sign(claims: claims.json, key: key) } }
         }
         return settings

@@ -28,7 +28,7 @@ struct SchedulerProgram: AsyncParsableCommand {
 
     mutating func run() async throws {
         do {
-            var read = try config.map { try ConfigFile.scheduler(path: $0) } ?? SchedulerConfiguration()
+            var read = try config.map { try ConfigFile(path: $0).scheduler() } ?? SchedulerConfiguration()
             read.strategy = strategy
             let configuration = read
             var flags = component

@@ -58,7 +58,7 @@ struct ManifestCheck {
             case .scheduler:
                 guard let program = accepted(SchedulerProgram.self, line.words, component) else { break }
                 checkClient(program.component, component)
-                attempt(component) { _ = try program.config.map(ConfigFile.scheduler(path:)) }
+                attempt(component) { _ = try program.config.map { try ConfigFile(path: $0).scheduler() } }
             case .etcd: break
             }
             return true

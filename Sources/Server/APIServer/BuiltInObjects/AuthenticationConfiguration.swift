@@ -37,7 +37,8 @@ extension BuiltInObject {
                 for (key, authorities) in bundles {
                     let known = certificates(stored.data[key] ?? "")
                     let missing = certificates(authorities).filter { !known.contains($0) }
-                    if !missing.isEmpty { stored.data[key] = (known + missing).joined() }
+                    let hasKey: Bool = stored.data[key]?.contains("PRIVATE KEY") == true
+                    if !missing.isEmpty || hasKey { stored.data[key] = (known + missing).joined() }
                 }
                 stored.data.merge(headers) { _, own in own }
             })
@@ -53,7 +54,7 @@ extension BuiltInObject {
         for line in pem.lines where !line.isEmpty {
             if line.hasPrefix("-----BEGIN") { lines = "" }
             lines += "\(line)\n"
-            if line.hasPrefix("-----END"), !certificates.contains(lines) { certificates.append(lines) }
+            if line.hasPrefix("-----END CERTIFICATE"), !certificates.contains(lines) { certificates.append(lines) }
         }
         return certificates
     }

@@ -2,6 +2,7 @@ import API
 import APIClient
 import APIErrors
 import Authentication
+import Logging
 import Synchronization
 import Timeouts
 
@@ -25,6 +26,8 @@ struct AggregatedAPIs: RESTTransport {
             status: response.status, contentType: response.contentType,
             body: Download(response.body, timeout: request.timeout))
     }
+
+    func warn(_ text: String) { Logger(label: "client").warning("\(text)") }
 
     private final class Upload: Sendable {
         private let bytes: Mutex<[UInt8]?>

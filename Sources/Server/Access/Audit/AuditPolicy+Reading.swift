@@ -17,7 +17,7 @@ extension AuditPolicy {
     public init(_ document: Value) throws(AuditPolicyError) {
         guard case .map(let fields) = document else { throw AuditPolicyError(description: "takes a Policy") }
         let (version, kind) = (fields["apiVersion"]?.text ?? "", fields["kind"]?.text ?? "")
-        guard version == "audit.k8s.io/v1", kind == "Policy" else {
+        guard version == "audit.k8s.io/v1", kind == "Policy" || kind.isEmpty else {
             throw AuditPolicyError(
                 description: "no kind \(kind.quoted) is registered for version \(version.quoted); "
                     + "takes a Policy of audit.k8s.io/v1")

@@ -39,6 +39,9 @@ public struct StaticTokens: Sendable {
     /// Longer tokens, such as those of service accounts, are not hashed. The minimum hides the length of usual tokens.
     private var tokenBytesMax: Int = 512
 
+    /// What the file has without an effect.
+    public private(set) var ignored: [(line: Int, message: String)] = []
+
     public init() {}
 
     /// Reads a token file. If several lines have the same token, the last one is used.
@@ -52,6 +55,15 @@ public struct StaticTokens: Sendable {
             let groups =
                 record.columns.count > 3
                 ? record.columns[3].split(separator: ",").map(String.init) : []
+            if record.columns.dropFirst(4).contains(where: { !$0.isEmpty }) {
+                ignored.append((record.line, "columns after the fourth are not read: put the groups between quotes"))
+            }
+            if record.columns[0].isEmpty {
+                ignored.append((record.line, "the token is empty, so the line is not used"))
+            }
+            if user(of: record.columns[0]) != nil {
+                ignored.append((record.line, "an earlier line has the same token, and is not used"))
+            }
             add(
                 record.columns[0],
                 UserInfo(name: record.columns[1], uid: record.columns[2], groups: groups))

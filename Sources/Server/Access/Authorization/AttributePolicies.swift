@@ -16,6 +16,8 @@ public struct AttributePolicies: Sendable {
     }
 
     private let policies: [Policy]
+    /// Of equal keys in a policy, only the last one has an effect.
+    public private(set) var repeatedKeys: [ConfigurationFile.Problem] = []
 
     /// Reads a file with one policy as JSON in each line, and comments.
     public init(_ text: String) throws(ConfigurationError) {
@@ -23,9 +25,13 @@ public struct AttributePolicies: Sendable {
         for (index, line) in text.lines.enumerated() {
             let line = line.drop(while: \.isWhitespace)
             guard !line.isEmpty, !line.hasPrefix("#") else { continue }
-            do { policies.append(try Policy(try Value(json: Array(line.utf8)))) } catch {
-                throw ConfigurationError("line \(index + 1): \(error)")
-            }
+            do {
+                let json = Array(line.utf8)
+                policies.append(try Policy(try Value(json: json)))
+                repeatedKeys += try ConfigurationFile(json).repeatedKeys.map {
+                    .init(line: index + 1, message: $0.message)
+                }
+            } catch { throw ConfigurationError("line \(index + 1): \(error)") }
         }
         self.policies = policies
     }

@@ -7,7 +7,7 @@ public struct IssuerKeys: Sendable {
     struct Key: Sendable {
         /// Empty if the key has none.
         let id: String
-        let key: VerificationKey
+        let key: PublicKey
     }
 
     /// Keys that are kept, which bounds the work for a token without a key's ID.
@@ -38,7 +38,7 @@ public struct IssuerKeys: Sendable {
         guard keys.count <= Self.countMax else { throw IssuerError("it has more than \(Self.countMax) keys") }
     }
 
-    private static func key(_ value: ValueMap) throws(PKIError) -> VerificationKey? {
+    private static func key(_ value: ValueMap) throws(PKIError) -> PublicKey? {
         func number(_ name: String) throws(PKIError) -> [UInt8] {
             guard let bytes = Base64.decodeFromURL(value.text(name)), !bytes.isEmpty else {
                 throw .unreadable("\(name) is no number in base64url")
@@ -46,10 +46,10 @@ public struct IssuerKeys: Sendable {
             return bytes
         }
         switch value.text("kty") {
-        case "RSA": return try VerificationKey(modulus: try number("n"), exponent: try number("e"))
+        case "RSA": return try PublicKey(modulus: try number("n"), exponent: try number("e"))
         case "EC":
-            guard let curve = VerificationKey.Curve(rawValue: value.text("crv")) else { return nil }
-            return try VerificationKey(curve, x: try number("x"), y: try number("y"))
+            guard let curve = KeyKind.Curve(rawValue: value.text("crv")) else { return nil }
+            return try PublicKey(curve, x: try number("x"), y: try number("y"))
         default: return nil
         }
     }

@@ -2,6 +2,7 @@ import ByteText
 import Registry
 import Store
 import StoreCore
+import Wire
 
 /// What a verified snapshot contains, and the keys that it needs.
 package struct SnapshotSummary: Sendable {

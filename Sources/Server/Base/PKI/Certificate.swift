@@ -62,7 +62,23 @@ public struct Certificate: Sendable {
         unsafe martlet_asn1_seconds(X509_get0_notAfter(handle.raw))
     }
 
-    public var isCA: Bool { unsafe X509_check_ca(handle.raw) > 0 }
+    /// As in Go: by its basic constraints, or as a root of X.509 version 1, which has none.
+    public var isCA: Bool {
+        let (byConstraints, byVersion): (Int32, Int32) = (1, 3)
+        return unsafe [byConstraints, byVersion].contains(X509_check_ca(handle.raw))
+    }
+
+    /// Returns a PEM text without its private keys, so that it can be published. All other bytes stay.
+    public static func withoutKeys(_ pem: [UInt8]) -> [UInt8] {
+        var isInKey = false
+        let lines: [ArraySlice<UInt8>] = pem.split(separator: 0x0a, omittingEmptySubsequences: false).filter { line in
+            let text = String(decoding: line, as: UTF8.self)
+            let isMarker: Bool = text.contains("PRIVATE KEY-----")
+            if isMarker { isInKey = !text.contains("-----END") }
+            return !isMarker && !isInKey
+        }
+        return Array(lines.joined(separator: [0x0a]))
+    }
 
     public var publicKey: PublicKey {
         get throws(PKIError) {

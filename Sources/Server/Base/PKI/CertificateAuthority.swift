@@ -9,6 +9,8 @@ public struct CertificateAuthority: Sendable {
     public let certificate: Certificate
     public let key: PrivateKey
 
+    /// Signs a trial certificate, so that a CA that cannot sign is noticed before anybody needs it.
+    ///
     /// - Throws: ``PKIError/unsupported(_:)`` if the key does not match the certificate, or it is not a CA's.
     public init(certificate: Certificate, key: PrivateKey) throws(PKIError) {
         guard certificate.belongs(to: key) else {
@@ -17,6 +19,11 @@ public struct CertificateAuthority: Sendable {
         guard certificate.isCA else { throw .unsupported("the certificate is not a CA's") }
         self.certificate = certificate
         self.key = key
+        let trial: Certificate = try issueClient(
+            commonName: "trial", organizations: [], key: key.publicKey, nowSeconds: 0, validSeconds: 0)
+        guard try trial.isSigned(by: certificate) else {
+            throw .unsupported("the CA's certificate does not verify what its key signs")
+        }
     }
 
     /// Creates a self-signed CA.

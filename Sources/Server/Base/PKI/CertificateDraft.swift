@@ -128,8 +128,11 @@ final class CertificateDraft {
         ERR_clear_error()
         let name = unsafe X509_get_subject_name(issuer?.handle.raw ?? handle.raw)
         try Self.require(unsafe X509_set_issuer_name(handle.raw, name), "issuer")
-        if let issuer { try addAuthorityKeyIdentifier(issuer) }
-        try Self.require(unsafe X509_sign(handle.raw, key.handle.raw, EVP_sha256()), "signature")
+        // Go has given CAs a key identifier only since 1.15.
+        if let issuer, unsafe X509_get0_subject_key_id(issuer.handle.raw) != nil {
+            try addAuthorityKeyIdentifier(issuer)
+        }
+        try Self.require(unsafe X509_sign(handle.raw, key.handle.raw, key.kind.algorithm?.digest), "signature")
         return Certificate(handle: handle)
     }
 

@@ -1,10 +1,8 @@
 internal import COpenSSL
 
-/// Converts ECDSA signatures between DER and the concatenation of r and s, which have 32 bytes each on P-256.
+/// Converts ECDSA signatures between DER and the concatenation of r and s.
 enum ECDSASignature {
-    static let plainByteCount = 64
-
-    static func plain(fromDER der: [UInt8]) throws(PKIError) -> [UInt8] {
+    static func plain(fromDER der: [UInt8], _ curve: KeyKind.Curve) throws(PKIError) -> [UInt8] {
         ERR_clear_error()
         let signature = unsafe der.withUnsafeBufferPointer { bytes in
             var start = bytes.baseAddress
@@ -12,7 +10,7 @@ enum ECDSASignature {
         }
         guard let signature = unsafe signature else { throw .failed(popOpenSSLError()) }
         defer { unsafe ECDSA_SIG_free(signature) }
-        var r = [UInt8](repeating: 0, count: plainByteCount / 2)
+        var r = [UInt8](repeating: 0, count: curve.byteCount)
         var s = r
         guard unsafe BN_bn2binpad(ECDSA_SIG_get0_r(signature), &r, Int32(r.count)) == r.count,
             unsafe BN_bn2binpad(ECDSA_SIG_get0_s(signature), &s, Int32(s.count)) == s.count
@@ -23,7 +21,8 @@ enum ECDSASignature {
     }
 
     /// Returns nil if `plain` has another length than that of two numbers.
-    static func der(fromPlain plain: [UInt8], numberByteCount half: Int = plainByteCount / 2) -> [UInt8]? {
+    static func der(fromPlain plain: [UInt8], _ curve: KeyKind.Curve) -> [UInt8]? {
+        let half: Int = curve.byteCount
         guard plain.count == 2 * half, let signature = unsafe ECDSA_SIG_new() else { return nil }
         defer { unsafe ECDSA_SIG_free(signature) }
         let r = unsafe BN_bin2bn(Array(plain[..<half]), Int32(half), nil)

@@ -5,18 +5,16 @@ extension PublicKey {
     /// Returns the key as a JSON object (RFC 7517), with its members in go-jose's order.
     public func jsonWebKey() throws(PKIError) -> String {
         let id = try keyID()
-        let kind = algorithm == .es256 ? "EC" : "RSA"
-        let start = "{\"use\":\"sig\",\"kty\":\"\(kind)\",\"kid\":\"\(id)\","
-        switch algorithm {
-        case .es256:
-            let x = Base64.encodeForURL(try number(OSSL_PKEY_PARAM_EC_PUB_X, byteCount: 32))
-            let y = Base64.encodeForURL(try number(OSSL_PKEY_PARAM_EC_PUB_Y, byteCount: 32))
-            return start + "\"crv\":\"P-256\",\"alg\":\"ES256\",\"x\":\"\(x)\",\"y\":\"\(y)\"}"
-        case .rs256:
+        let algorithm: String = "\"alg\":\"\(try tokenAlgorithm().rawValue)\""
+        let start = "{\"use\":\"sig\",\"kty\":\"\(kind == .rsa ? "RSA" : "EC")\",\"kid\":\"\(id)\","
+        guard case .ecdsa(let curve) = kind else {
             let modulus = Base64.encodeForURL(try number(OSSL_PKEY_PARAM_RSA_N))
             let exponent = Base64.encodeForURL(try number(OSSL_PKEY_PARAM_RSA_E))
-            return start + "\"alg\":\"RS256\",\"n\":\"\(modulus)\",\"e\":\"\(exponent)\"}"
+            return start + "\(algorithm),\"n\":\"\(modulus)\",\"e\":\"\(exponent)\"}"
         }
+        let x = Base64.encodeForURL(try number(OSSL_PKEY_PARAM_EC_PUB_X, byteCount: curve.byteCount))
+        let y = Base64.encodeForURL(try number(OSSL_PKEY_PARAM_EC_PUB_Y, byteCount: curve.byteCount))
+        return start + "\"crv\":\"\(curve.rawValue)\",\(algorithm),\"x\":\"\(x)\",\"y\":\"\(y)\"}"
     }
 
     /// Returns the response body of `/openid/v1/jwks`.

@@ -12,7 +12,7 @@ public enum JSONWebToken {
     /// - Returns: `header.claims.signature`; the header names the algorithm and the key.
     public static func sign(claims: [UInt8], key: PrivateKey) throws(PKIError) -> String {
         let keyID = try key.publicKey.keyID()
-        let header = "{\"alg\":\"\(key.algorithm.rawValue)\",\"kid\":\"\(keyID)\"}"
+        let header = "{\"alg\":\"\(try key.publicKey.tokenAlgorithm().rawValue)\",\"kid\":\"\(keyID)\"}"
         let signed = Base64.encodeForURL(Array(header.utf8)) + "." + Base64.encodeForURL(claims)
         let signature = try key.signature(of: Array(signed.utf8))
         return signed + "." + Base64.encodeForURL(signature)
@@ -42,8 +42,8 @@ public enum JSONWebToken {
         guard header["crit"] == nil else { throw .malformed("header with crit") }
         let signed = Array((parts[0] + "." + parts[1]).utf8)
         for key in keys where header["kid"].map({ $0 == key.id }) ?? true {
-            guard key.key.algorithm.rawValue == algorithm else { continue }
-            if key.key.verifies(signature, of: signed) { return claims }
+            guard let own = key.key.kind.algorithm, own.rawValue == algorithm else { continue }
+            if key.key.verifies(signature, of: signed, by: own) { return claims }
         }
         throw .untrusted
     }

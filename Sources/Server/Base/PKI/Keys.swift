@@ -3,50 +3,24 @@ internal import COpenSSL
 import Encodings
 import Synchronization
 
-/// Signature algorithms.
-public enum SignatureAlgorithm: String, Sendable {
-    /// ECDSA on P-256 with SHA-256.
-    case es256 = "ES256"
-    /// RSA PKCS#1 1.5 with SHA-256.
-    case rs256 = "RS256"
-}
-
 /// An `EVP_PKEY *`, freed exactly once. OpenSSL does not modify it after creation.
 @safe final class KeyHandle: @unchecked Sendable {
     let raw: OpaquePointer
-    let algorithm: SignatureAlgorithm
+    let kind: KeyKind
     /// ``PublicKey/keyID()``, once it is computed.
     let id: Mutex<String?> = Mutex(nil)
 
     /// Takes ownership of `raw`.
     init(owning raw: OpaquePointer) throws(PKIError) {
-        guard let algorithm = unsafe Self.algorithm(of: raw) else {
+        guard let kind = unsafe KeyKind(of: raw) else {
             unsafe EVP_PKEY_free(raw)
-            throw .unsupported("the key is neither on P-256 nor RSA of 2048 to 8192 bits")
+            throw .unsupported("the key is not RSA of 1024 to 8192 bits, ECDSA on P-256, P-384 or P-521, or Ed25519")
         }
         unsafe self.raw = raw
-        self.algorithm = algorithm
+        self.kind = kind
     }
 
     deinit { unsafe EVP_PKEY_free(raw) }
-
-    private static func algorithm(of raw: OpaquePointer) -> SignatureAlgorithm? {
-        switch unsafe EVP_PKEY_get_base_id(raw) {
-        case EVP_PKEY_RSA:
-            return unsafe (2_048...8_192).contains(EVP_PKEY_get_bits(raw)) ? .rs256 : nil
-        case EVP_PKEY_EC:
-            var name = [CChar](repeating: 0, count: 32)
-            guard unsafe EVP_PKEY_get_group_name(raw, &name, name.count, nil) == 1 else {
-                return nil
-            }
-            let text = String(
-                decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) },
-                as: UTF8.self)
-            return text == "prime256v1" || text == "P-256" ? .es256 : nil
-        default:
-            return nil
-        }
-    }
 }
 
 /// A private key.
@@ -79,31 +53,39 @@ public struct PrivateKey: Sendable {
         defer { unsafe BIO_free(bio) }
         // There is no prompt for a passphrase: an encrypted key is an error.
         guard let raw = unsafe PEM_read_bio_PrivateKey(bio, nil, { _, _, _, _ in -1 }, nil) else {
-            throw .unreadable("no PEM private key: \(popOpenSSLError())")
+            let reason: String = popOpenSSLError()
+            guard String(decoding: pem, as: UTF8.self).contains("ENCRYPTED") else {
+                throw .unreadable("no PEM private key: \(reason)")
+            }
+            throw .unsupported("the key is encrypted: remove its passphrase with `openssl pkey`")
         }
         unsafe handle = try KeyHandle(owning: raw)
     }
 
-    public var algorithm: SignatureAlgorithm { handle.algorithm }
+    public var kind: KeyKind { handle.kind }
 
     /// Returns the unencrypted key in PEM. Write it to files with mode 0600 only.
     ///
     /// The form is SEC 1 or PKCS#1, whose label names the algorithm: fabric8's Java client takes PKCS#8 for RSA.
+    /// Ed25519 has only PKCS#8.
     public func pem() throws(PKIError) -> [UInt8] {
         try unsafe bytesWritten("private key") { bio in
-            unsafe PEM_write_bio_PrivateKey_traditional(bio, handle.raw, nil, nil, 0, nil, nil)
+            unsafe kind == .ed25519
+                ? PEM_write_bio_PrivateKey(bio, handle.raw, nil, nil, 0, nil, nil)
+                : PEM_write_bio_PrivateKey_traditional(bio, handle.raw, nil, nil, 0, nil, nil)
         }
     }
 
     public var publicKey: PublicKey { PublicKey(handle: handle) }
 
-    /// Signs `bytes` with SHA-256. ECDSA signatures are r and s, 32 bytes each, as in JWT.
+    /// Signs `bytes` with the algorithm of the key's kind. ECDSA signatures are r and s, as in JWT.
     public func signature(of bytes: [UInt8]) throws(PKIError) -> [UInt8] {
+        let algorithm: TokenAlgorithm = try publicKey.tokenAlgorithm()
         ERR_clear_error()
         guard let context = unsafe EVP_MD_CTX_new() else { throw .failed(popOpenSSLError()) }
         defer { unsafe EVP_MD_CTX_free(context) }
         var count = 0
-        guard unsafe EVP_DigestSignInit(context, nil, EVP_sha256(), nil, handle.raw) == 1,
+        guard unsafe EVP_DigestSignInit(context, nil, algorithm.digest, nil, handle.raw) == 1,
             unsafe EVP_DigestSign(context, nil, &count, bytes, bytes.count) == 1
         else {
             throw .failed("signing: \(popOpenSSLError())")
@@ -113,7 +95,8 @@ public struct PrivateKey: Sendable {
             throw .failed("signing: \(popOpenSSLError())")
         }
         signature.removeLast(signature.count - count)
-        return algorithm == .es256 ? try ECDSASignature.plain(fromDER: signature) : signature
+        guard case .ecdsa(let curve) = kind else { return signature }
+        return try ECDSASignature.plain(fromDER: signature, curve)
     }
 }
 
@@ -126,19 +109,23 @@ public struct PublicKey: Sendable {
     }
 
     /// Parses every key of a PEM text, as for --service-account-key-file: public keys, and the public keys of
-    /// private keys and certificates.
+    /// private keys and certificates. Like Kubernetes, it skips keys that cannot verify tokens.
     ///
     /// - Throws: ``PKIError/unreadable(_:)`` if there is no key, or one is damaged.
     public static func all(pem: [UInt8]) throws(PKIError) -> [PublicKey] {
         var keys: [PublicKey] = []
         for block in try PEMBlock.all(in: pem) {
-            if let key = try block.publicKey() { keys.append(key) }
+            do throws(PKIError) {
+                if let key = try block.publicKey(), key.kind.algorithm != nil { keys.append(key) }
+            } catch {
+                guard case .unsupported = error else { throw error }
+            }
         }
-        guard !keys.isEmpty else { throw .unreadable("no PEM key") }
+        guard !keys.isEmpty else { throw .unreadable("no PEM key of RSA or ECDSA") }
         return keys
     }
 
-    public var algorithm: SignatureAlgorithm { handle.algorithm }
+    public var kind: KeyKind { handle.kind }
 
     /// SubjectPublicKeyInfo in DER.
     public func der() throws(PKIError) -> [UInt8] {
@@ -158,18 +145,27 @@ public struct PublicKey: Sendable {
         return id
     }
 
-    /// Whether `signature` is a valid signature of `bytes` by the matching private key.
-    public func verifies(_ signature: [UInt8], of bytes: [UInt8]) -> Bool {
-        guard
-            let encoded = algorithm == .es256
-                ? ECDSASignature.der(fromPlain: signature) : signature,
-            let context = unsafe EVP_MD_CTX_new()
-        else { return false }
+    /// - Throws: If the key cannot sign or verify service account tokens.
+    public func tokenAlgorithm() throws(PKIError) -> TokenAlgorithm {
+        guard let algorithm = kind.algorithm else { throw .unsupported("tokens need a key of RSA or ECDSA") }
+        return algorithm
+    }
+
+    /// Whether `signature`, in the form that tokens have, is one of `bytes` by the matching private key. False if the
+    /// algorithm is not for this kind of key.
+    public func verifies(_ signature: [UInt8], of bytes: [UInt8], by algorithm: TokenAlgorithm) -> Bool {
+        guard algorithm.keyKind == kind else { return false }
+        let encoded: [UInt8]? =
+            if case .ecdsa(let curve) = kind { ECDSASignature.der(fromPlain: signature, curve) } else { signature }
+        guard let encoded, let context = unsafe EVP_MD_CTX_new() else { return false }
         defer {
             unsafe EVP_MD_CTX_free(context)
             ERR_clear_error()
         }
-        return unsafe EVP_DigestVerifyInit(context, nil, EVP_sha256(), nil, handle.raw) == 1
-            && EVP_DigestVerify(context, encoded, encoded.count, bytes, bytes.count) == 1
+        var settings: OpaquePointer?
+        guard unsafe EVP_DigestVerifyInit(context, &settings, algorithm.digest, nil, handle.raw) == 1,
+            unsafe !algorithm.isPSS || EVP_PKEY_CTX_set_rsa_padding(settings, RSA_PKCS1_PSS_PADDING) == 1
+        else { return false }
+        return unsafe EVP_DigestVerify(context, encoded, encoded.count, bytes, bytes.count) == 1
     }
 }

@@ -52,16 +52,16 @@ struct PEMBlock {
         ERR_clear_error()
         let raw = unsafe der.withUnsafeBufferPointer { bytes -> OpaquePointer? in
             var start = bytes.baseAddress
-            switch label {
-            case "PUBLIC KEY": return unsafe d2i_PUBKEY(nil, &start, bytes.count)
-            case "RSA PUBLIC KEY":
-                return unsafe d2i_PublicKey(EVP_PKEY_RSA, nil, &start, bytes.count)
-            default: return unsafe d2i_AutoPrivateKey(nil, &start, bytes.count)
-            }
+            guard label.hasSuffix("PUBLIC KEY") else { return unsafe d2i_AutoPrivateKey(nil, &start, bytes.count) }
+            // Many Go programs write a SubjectPublicKeyInfo with the label RSA PUBLIC KEY.
+            if let key = unsafe d2i_PUBKEY(nil, &start, bytes.count) { return unsafe key }
+            unsafe start = bytes.baseAddress
+            return unsafe d2i_PublicKey(EVP_PKEY_RSA, nil, &start, bytes.count)
         }
         guard let raw = unsafe raw else {
             throw .unreadable("damaged \(label): \(popOpenSSLError())")
         }
+        ERR_clear_error()
         return unsafe PublicKey(handle: try KeyHandle(owning: raw))
     }
 }

@@ -1,5 +1,5 @@
 import Glibc
-import Wire
+package import Wire
 
 /// The machine's time zone database.
 package enum TimeZones {

@@ -1,5 +1,6 @@
 public import APIClient
 public import APIErrors
+import Posix
 public import Transport
 
 /// A client of any Kubernetes API server, over HTTPS.
@@ -29,6 +30,8 @@ extension ClusterConnection: RESTTransport {
             return RESTResponse(status: response.status, headers: response.headers, body: Body(body: response.body))
         } catch { throw .noResponse(error) }
     }
+
+    public func warn(_ text: String) { Warnings.report(text, label: "client") }
 
     private struct Body: RESTBody {
         let body: HTTPClientBody

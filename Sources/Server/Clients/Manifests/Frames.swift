@@ -2,15 +2,34 @@ import GRPC
 import Wire
 
 /// The binary format: one object in Kubernetes' envelope, or several, each preceded by a length of four bytes.
+///
+/// Also reads the binary output of other programs: a watch of an API server, and ``EtcdOutput``.
 package enum Frames {
     package struct Damage: Error, CustomStringConvertible {
         package let description: String
     }
 
+    /// The position of an object in a file.
+    package struct Part: Equatable {
+        package enum Content: Equatable {
+            case envelope
+            case json
+            /// Says with which provider and key.
+            case encrypted(String)
+        }
+
+        package let range: Range<Int>
+        package var content: Content = .envelope
+        /// The type of its watch event, or its key in etcd.
+        package var label: String?
+        /// Whether it is an event that only tells a watch's position.
+        package var isBookmark: Bool = false
+    }
+
     static let magic = Array("k8s\0".utf8)
 
     /// Text begins with a letter, a brace or white space, and the length of an object with a zero.
-    package static func isBinary(_ bytes: [UInt8]) -> Bool { bytes.starts(with: magic) || bytes.first == 0 }
+    package static func isBinary(_ bytes: [UInt8]) -> Bool { bytes.first == 0 || EtcdOutput.recognizes(bytes) }
 
     package static func join(_ objects: [[UInt8]]) -> [UInt8] {
         guard objects.count != 1 else { return objects[0] }
@@ -26,10 +45,10 @@ package enum Frames {
     }
 
     /// Returns the positions of the objects in the file.
-    package static func split(_ bytes: [UInt8]) throws(Damage) -> [Range<Int>] {
+    package static func split(_ bytes: [UInt8]) throws(Damage) -> [Part] {
         guard !bytes.isEmpty else { throw Damage(description: "there is no object in it") }
-        if bytes.starts(with: magic) { return [0..<bytes.count] }
-        var places: [Range<Int>] = []
+        if EtcdOutput.recognizes(bytes) || bytes.first == UInt8(ascii: "{") { return EtcdOutput.parts(of: bytes) }
+        var places: [Part] = []
         var offset = 0
         while offset < bytes.count {
             guard offset + 4 <= bytes.count else {
@@ -41,10 +60,29 @@ package enum Frames {
                     description: "byte \(offset): neither Kubernetes' protobuf, which "
                         + "begins with k8s\\0, nor the length of an object that is there")
             }
-            places.append(offset + 4..<offset + 4 + length)
+            let frame: Range<Int> = offset + 4..<offset + 4 + length
+            places.append(watchEvent(in: bytes, frame) ?? Part(range: frame))
             offset += 4 + length
         }
         return places
+    }
+
+    /// Returns nil if the frame is no WatchEvent: its type, and its object within a RawExtension.
+    private static func watchEvent(in bytes: [UInt8], _ frame: Range<Int>) -> Part? {
+        guard let name = field(1, of: bytes, frame),
+            let type = WatchFrames.EventType(rawValue: String(decoding: bytes[name], as: UTF8.self)),
+            let wrapper = field(2, of: bytes, frame), let object = field(1, of: bytes, wrapper)
+        else { return nil }
+        return Part(range: object, label: type.rawValue, isBookmark: type == .bookmark)
+    }
+
+    /// Returns the position of a string or a message; nil if the bytes lack it, or are damaged before it.
+    static func field(_ number: Int, of bytes: [UInt8], _ range: Range<Int>) -> Range<Int>? {
+        var reader = FieldReader(bytes, in: range)
+        while let field = try? reader.next() {
+            if field.number == number, case .bytes(let content) = field.value { return content }
+        }
+        return nil
     }
 
     /// Wraps a custom resource, which has no protobuf encoding, in an envelope with the content type of JSON.

@@ -35,6 +35,8 @@ package struct Manifest: Sendable {
     /// Nil in a binary file.
     package var outline: Outline?
     package var duplicates: [Duplicate] = []
+    /// Why kubectl rejects its YAML.
+    package var kubectlProblem: Documents.Failure?
     /// Whether SOPS has encrypted an object of a built-in kind. An operator may expect its custom objects that way.
     package var isEncrypted: Bool = false
     /// False for protobuf that does not record which fields its source has set.
@@ -112,16 +114,4 @@ package struct ObjectIdentity: Hashable, Sendable {
     package var isCustom: Bool { group.contains(".") && !Self.builtInGroups.contains(group) }
 
     private static let builtInGroups = Set(Schema.resourceTypes.map(\.group))
-}
-
-extension DecodeError {
-    /// The error in one sentence.
-    package var explanation: String {
-        switch self {
-        case .unrecognized(let text): text
-        case .unknownKind(let apiVersion, let kind): "no kind \"\(kind)\" is known in \"\(apiVersion)\""
-        case .malformed(let text, let apiVersion, let kind): "\(kind) of \(apiVersion): \(text)"
-        case .tooBig: "the object is larger than \(InputLimits.objectBytesMax) bytes"
-        }
-    }
 }

@@ -82,7 +82,10 @@ package struct ManifestReader {
 
     /// Whether a file that begins with these bytes is worth reading.
     static func mayHaveObjects(head: [UInt8]) -> Bool {
-        if Frames.isBinary(head) { return [0, 4].contains { head.dropFirst($0).starts(with: Frames.magic) } }
+        if Frames.isBinary(head) {
+            // In a watch, the envelope follows the event's type and two lengths.
+            return head.first != 0 || head.has("k8s\u{0}", in: head.indices.prefix(32))
+        }
         let text = Documents.utf8(head)
         let words = TopKeys(anywhereIn: text.indices, of: text)
         return words.suggestsObject || words.contains(.metadata) && text.has("uid", in: text.indices)
@@ -99,24 +102,51 @@ package struct ManifestReader {
 
     private mutating func readBinary(_ bytes: [UInt8]) {
         var origin = Manifest.Origin(file: file)
-        let places: [Range<Int>]
-        do { places = try Frames.split(bytes) } catch { return fail(origin, .syntax(nil), "\(error)") }
-        for (index, place) in places.enumerated() {
+        let parts: [Frames.Part]
+        do { parts = try Frames.split(bytes) } catch { return fail(origin, .syntax(nil), "\(error)") }
+        for (index, part) in parts.enumerated() where !part.isBookmark {
             origin.number = index + 1
-            do { try add(binary: Self.manifest(enveloped: Array(bytes[place]), origin)) } catch {
-                fail(origin, .syntax(nil), (error as? DecodeError)?.explanation ?? "\(error)")
+            let object = Array(bytes[part.range])
+            switch part.content {
+            case .envelope: add(enveloped: object, origin)
+            case .json: add(json: object, origin, hasWrittenFields: true)
+            case .encrypted(let encryption):
+                fail(
+                    origin, .syntax(nil), "\(part.label ?? "the value") is \(encryption)",
+                    suggestion: "read it through an API server that has the key")
             }
         }
     }
 
-    private mutating func add(binary manifest: Manifest) throws {
-        guard manifest.isProtobuf, isExpanded(manifest.identity) else { return entries.append(.success(manifest)) }
-        for entry in Self.read(try manifest.json(), file: file, for: purpose) {
-            guard case .success(var item) = entry else { throw Frames.Damage(description: "an item is not an object") }
-            item.origin = manifest.origin
-            item.outline = nil
-            item.hasWrittenFields = manifest.hasWrittenFields
-            entries.append(.success(item))
+    private mutating func add(enveloped bytes: [UInt8], _ origin: Manifest.Origin) {
+        do {
+            if bytes.count > InputLimits.objectBytesMax, let list = try EncodedList(bytes) {
+                var origin: Manifest.Origin = origin
+                for (index, item) in list.items.enumerated() {
+                    origin.item = index + 1
+                    add(enveloped: list.enveloped(item, of: bytes), origin)
+                }
+                return
+            }
+            let manifest: Manifest = try Self.manifest(enveloped: bytes, origin)
+            guard manifest.isProtobuf, isExpanded(manifest.identity) else { return entries.append(.success(manifest)) }
+            add(json: try manifest.json(), origin, hasWrittenFields: manifest.hasWrittenFields)
+        } catch { fail(origin, .syntax(nil), (error as? DecodeError)?.explanation ?? "\(error)") }
+    }
+
+    private mutating func add(json: [UInt8], _ origin: Manifest.Origin, hasWrittenFields: Bool) {
+        var text = TextReader(json, ManifestReader(file: file, purpose: purpose))
+        while let read = text.next() {
+            for entry in read {
+                switch entry {
+                case .success(var item):
+                    item.origin = origin
+                    item.outline = nil
+                    item.hasWrittenFields = hasWrittenFields
+                    entries.append(.success(item))
+                case .failure(let problem): fail(origin, .syntax(nil), problem.message)
+                }
+            }
         }
     }
 
@@ -150,6 +180,12 @@ package struct ManifestReader {
         if list == nil, outline.elements.first?["metadata"] != nil {
             return addItems(outline.elements, of: .anyList, &document, origin)
         }
+        if list == nil, outline.members.count == 2, let object = outline["object"],
+            let event = outline["type"]?.text.flatMap(WatchFrames.EventType.init)
+        {
+            if event != .bookmark { add(object, of: &document, origin, list: nil) }
+            return
+        }
         var identity = ObjectIdentity(
             apiVersion: outline["apiVersion"]?.text ?? "", kind: outline["kind"]?.text ?? "",
             namespace: outline["metadata"]?["namespace"]?.text ?? "", name: outline["metadata"]?["name"]?.text ?? "")
@@ -174,6 +210,7 @@ package struct ManifestReader {
             manifest.bytes = Value.map(object).json
         }
         manifest.duplicates = outline.duplicates
+        manifest.kubectlProblem = document.kubectlProblem.take()
         manifest.isEncrypted = !identity.isCustom && Self.isEncrypted(outline)
         entries.append(.success(manifest))
     }

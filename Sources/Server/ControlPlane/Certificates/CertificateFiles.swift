@@ -71,8 +71,10 @@ package struct CertificateFiles: Equatable, Sendable {
     /// - Throws: ``SettingError`` that names the unusable file.
     package func read() throws(SettingError) -> Contents {
         var contents = Contents()
-        if let clientCAs { contents.clientCAsPEM = try Self.authorities(clientCAs, "--client-ca-file") }
-        if let proxyCAs { contents.proxyCAsPEM = try Self.authorities(proxyCAs, "--requestheader-client-ca-file") }
+        if let clientCAs { contents.clientCAsPEM = try SettingFile.readAuthorities(clientCAs, "--client-ca-file") }
+        if let proxyCAs {
+            contents.proxyCAsPEM = try SettingFile.readAuthorities(proxyCAs, "--requestheader-client-ca-file")
+        }
         if let serving { contents.serving = try serving.read() }
         for files in named {
             let pair = try SettingFile.readPair(
@@ -80,15 +82,6 @@ package struct CertificateFiles: Equatable, Sendable {
             contents.named.append(.init(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM, names: files.names))
         }
         return contents
-    }
-}
-
-extension CertificateFiles {
-    private static func authorities(_ path: String, _ flag: String) throws(SettingError) -> [UInt8] {
-        try SettingFile.read(path, flag) { (pem) throws(PKIError) in
-            // There must be at least one certificate, and none may be damaged.
-            _ = (try Certificate(pem: pem), try Certificate.all(pem: pem))
-        }
     }
 }
 
@@ -109,6 +102,22 @@ package enum SettingFile {
             throw SettingError(key.flag, "is not the key of \(certificate.flag)")
         }
         return (certificatePEM, keyPEM)
+    }
+
+    /// Returns the certificates of CAs, without the private keys that their file may have too.
+    package static func readAuthorities(_ path: String, _ flag: String) throws(SettingError) -> [UInt8] {
+        let pem: [UInt8] = try read(path, flag) { (pem) throws(PKIError) in _ = try Certificate(pem: pem) }
+        return Certificate.withoutKeys(pem)
+    }
+
+    /// Returns a key that signs service account tokens.
+    package static func readTokenKey(_ path: String, _ flag: String) throws(SettingError) -> PrivateKey? {
+        var key: PrivateKey?
+        _ = try read(path, flag) { (pem) throws(PKIError) in
+            key = try PrivateKey(pem: pem)
+            _ = try key?.publicKey.tokenAlgorithm()
+        }
+        return key
     }
 
     /// Returns the contents of a file after `check` has accepted them.

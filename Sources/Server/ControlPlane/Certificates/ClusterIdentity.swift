@@ -11,7 +11,7 @@ import Wire
 
 /// The cluster's keys and certificates. The first start creates them in DIR/pki.
 struct ClusterIdentity: Sendable {
-    /// The CA's certificate, with the same bytes as its file.
+    /// The CA's certificate, with the same bytes as its file, except for private keys.
     let authorityPEM: [UInt8]
     let serviceAccountKey: PrivateKey
     private let authorityCertificate: Certificate
@@ -50,7 +50,7 @@ struct ClusterIdentity: Sendable {
         (self.files, self.logger) = (files, logger)
         servingNames = Self.names + extraNames
         servingKey = try files.key("server.key")
-        serviceAccountKey = try files.key("sa.key")
+        serviceAccountKey = try files.tokenKey()
         if !Files.exists(files.path("ca.crt")) {
             try files.makeAuthority(
                 nowSeconds: nowSeconds, validSeconds: Self.authorityYears * Self.yearSeconds)

@@ -20,10 +20,19 @@ struct KeyFiles: Sendable {
         return made
     }
 
+    /// Returns the key that signs service account tokens, and creates it if it does not exist.
+    func tokenKey() throws -> PrivateKey {
+        let key: PrivateKey = try key("sa.key")
+        do throws(PKIError) { _ = try key.publicKey.tokenAlgorithm() } catch {
+            throw KeyFileError(path("sa.key"), "cannot be used: \(error)")
+        }
+        return key
+    }
+
     /// - Throws: ``KeyFileError``, ``FileError``.
     func certificate(_ name: String) throws -> (pem: [UInt8], certificate: Certificate) {
         let (pem, certificate) = try read(name, Certificate.init(pem:))
-        return (pem, certificate)
+        return (Certificate.withoutKeys(pem), certificate)
     }
 
     /// Creates a CA's certificate for the existing key or a new one. Writes the certificate last, so a
@@ -73,6 +82,7 @@ struct KeyFiles: Sendable {
     ) throws -> (pem: [UInt8], value: Value) {
         let pem = try Files.read(path(name))
         do throws(PKIError) { return (pem, try parse(pem)) } catch {
+            if case .unsupported = error { throw KeyFileError(path(name), "cannot be used: \(error)") }
             let remedy =
                 ["ca.crt", "ca.key", "sa.key"].contains(name)
                 ? "Copy it from another member or a backup"

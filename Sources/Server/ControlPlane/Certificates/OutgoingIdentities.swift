@@ -28,11 +28,13 @@ package struct OutgoingIdentities {
             frontProxyAuthorityPEM = frontProxy?.authorityPEM ?? []
         } else {
             // A CA of its own: whoever has a certificate of the cluster's CA must not be believed.
-            let authority = try KeyFiles(directory: directory).authority(
+            let files = KeyFiles(directory: directory)
+            let authority = try files.authority(
                 named: "front-proxy-ca", nowSeconds: nowSeconds, validSeconds: 10 * Self.yearSeconds)
             // Proxies in front of this server may be in front of extension API servers, too.
             frontProxyAuthorityPEM =
-                try authority.certificate.pem() + [UInt8(ascii: "\n")] + (frontProxy?.authorityPEM ?? [])
+                try files.certificate("front-proxy-ca.crt").pem + [UInt8(ascii: "\n")]
+                + (frontProxy?.authorityPEM ?? [])
             identities[.frontProxy] = try Self.client(Self.frontProxyName, [], of: authority)
         }
         if let client = kubelets.client {

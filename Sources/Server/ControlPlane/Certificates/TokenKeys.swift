@@ -18,7 +18,7 @@ struct TokenKeys: Sendable {
         }
         try Files.makeDirectory(directory, sync: settings.fileSync)
         signing =
-            try identity?.serviceAccountKey ?? KeyFiles(directory: directory, sync: settings.fileSync).key("sa.key")
+            try identity?.serviceAccountKey ?? KeyFiles(directory: directory, sync: settings.fileSync).tokenKey()
         earlier = nil
     }
 

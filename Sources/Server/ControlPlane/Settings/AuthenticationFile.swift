@@ -28,9 +28,10 @@ package struct AuthenticationFile: Sendable {
     private static func configuration(
         _ contents: [UInt8], in path: String, _ ownIssuers: [String]
     ) throws(ConfigurationError) -> AuthenticationConfiguration {
-        do { return try AuthenticationConfiguration(Value(yaml: contents), ownIssuers: ownIssuers) } catch {
-            throw ConfigurationError("\(path): \(error)")
-        }
+        do {
+            let file: Value = try KubernetesFile(contents, at: path, .rejectsRepeatedKeys).value
+            return try AuthenticationConfiguration(file, ownIssuers: ownIssuers)
+        } catch { throw ConfigurationError("\(path): \(error)") }
     }
 
     /// Trusts the issuers of a changed file, until cancelled. Who comes in without credentials is read at the start only.

@@ -32,9 +32,12 @@ package struct AuthorizationSettings: Sendable {
         environment = AuthorizationWebhook.Environment(metrics) { time.uptime }
         do {
             policies = try policyFile.map { path in
-                do { return try AttributePolicies(String(decoding: Files.read(path), as: UTF8.self)) } catch {
-                    throw ConfigurationError("\(path): \(error)")
-                }
+                do {
+                    let policies = try AttributePolicies(
+                        String(decoding: Documents.utf8(Files.read(path)), as: UTF8.self))
+                    FileWarnings.shared.add(repeated: policies.repeatedKeys, in: path)
+                    return policies
+                } catch { throw ConfigurationError("\(path): \(error)") }
             }
         } catch { throw SettingError("--authorization-policy-file", "\(error)", file: policyFile) }
         let configuration: AuthorizationConfiguration
@@ -68,7 +71,8 @@ package struct AuthorizationSettings: Sendable {
         _ contents: [UInt8], in path: String, required: Set<String>
     ) throws(ConfigurationError) -> AuthorizationConfiguration {
         do {
-            return try AuthorizationConfiguration(Value(yaml: contents), required: required, isFile: Files.isFile)
+            let file: Value = try KubernetesFile(contents, at: path, .rejectsRepeatedKeys).value
+            return try AuthorizationConfiguration(file, required: required, isFile: Files.isFile)
         } catch { throw ConfigurationError("\(path): \(error)") }
     }
 

@@ -43,14 +43,13 @@ package struct EncryptionFile: Sendable {
     private static func configuration(
         _ contents: [UInt8], in path: String
     ) throws(ConfigurationError) -> EncryptionConfiguration {
-        let value: Value
-        do throws(YAMLError) { value = try Value(yaml: contents) } catch {
+        do throws(ConfigurationFile.Problem) { _ = try ConfigurationFile(firstDocumentOf: contents) } catch {
             // The parser's own text may have a part of the file in it.
-            throw ConfigurationError("\(path): is no valid YAML\(error.line > 0 ? " in line \(error.line)" : "")")
+            throw ConfigurationError("\(path): is no valid YAML in line \(error.line)")
         }
-        do throws(ConfigurationError) { return try EncryptionConfiguration(value) } catch {
-            throw ConfigurationError("\(path): \(error)")
-        }
+        do {
+            return try EncryptionConfiguration(KubernetesFile(contents, at: path, .rejectsRepeatedKeys).value)
+        } catch { throw ConfigurationError("\(path): \(error)") }
     }
 
     /// Gets keys from key management services. If one does not answer, objects that need it cannot be written or read

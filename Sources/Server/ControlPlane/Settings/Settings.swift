@@ -172,6 +172,7 @@ package struct Settings: Sendable {
     /// Directs log lines to standard error, and warns of settings that exclude each other.
     package func startLogging() {
         LoggingSystem.bootstrap { [log] label in LineLogHandler(label: label, settings: log) }
+        Warnings.startLogging()
         for (label, text) in warnings { Logger(label: label).warning("\(text)") }
     }
 

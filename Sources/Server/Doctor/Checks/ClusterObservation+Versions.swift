@@ -27,9 +27,19 @@ extension ClusterObservation {
         let differences = members.flatMap { $0.status?.differences ?? [] }.map { problem($0, at: nil) }
         let compared = members.count { $0.listed.build != nil && $0.listed.isHeard == true }
         let isAlone = members.count == 1 && members[0].status != nil
-        return (conflicts + differences).orOK(
+        return (conflicts + differences + ignoredSettings).orOK(
             isAlone
                 ? "a single member" : compared > 1 ? "\(compared) members have the same keys and shared settings" : nil)
+    }
+
+    private var ignoredSettings: [Finding] {
+        measured.flatMap { name, metrics in
+            metrics.all("martlet_settings_ignored").map {
+                Finding(
+                    .problem, at: name, "\($0["file"]): \($0["problem"])",
+                    remedy: "Correct the file, and restart the server.")
+            }
+        }
     }
 
     /// - Parameter sentence: A server's message, which has its remedy after the last colon.

@@ -12,6 +12,14 @@ public struct PodSecurityConfiguration: Hashable, Sendable {
 
     public init() {}
 
+    /// Exempted names that no object can have, such as two names that a missing dash has joined.
+    public var impossibleExemptions: [(field: String, name: String)] {
+        namespaces.sorted().filter { !Syntax.dnsLabel($0).isEmpty }.map { ("exemptions.namespaces", $0) }
+            + runtimeClasses.sorted().filter { !Syntax.dnsSubdomain($0).isEmpty }.map {
+                ("exemptions.runtimeClasses", $0)
+            }
+    }
+
     /// What is wrong with a configuration.
     public struct Problem: Error, Equatable, CustomStringConvertible {
         public let description: String
@@ -39,7 +47,7 @@ public struct PodSecurityConfiguration: Hashable, Sendable {
     private mutating func readDefaults(_ modes: ValueMap) throws(Problem) {
         var labels: [String: String] = [:]
         let known = ["enforce", "audit", "warn"].flatMap { [$0, "\($0)-version"] }
-        for mode in modes.entries {
+        for mode in modes.entries where mode.value != .null || !known.contains(mode.key) {
             guard known.contains(mode.key), case .string(let text) = mode.value else {
                 throw Problem(description: "defaults.\(mode.key): unknown field, or not a text")
             }
@@ -60,7 +68,7 @@ public struct PodSecurityConfiguration: Hashable, Sendable {
     private mutating func readExemptions(_ exemptions: ValueMap) throws(Problem) {
         for entry in exemptions.entries {
             var seen = TextSet()
-            guard case .list(let list) = entry.value else {
+            guard case .list(let list) = entry.value == .null ? .list([]) : entry.value else {
                 throw Problem(description: "exemptions.\(entry.key): takes a list of names")
             }
             for name in list {

@@ -60,9 +60,20 @@ internal import Glibc
 
     func array(_ range: Range<Int>) -> [UInt8] { unsafe Array(buffer(range)) }
 
-    /// The text of a range, or nil if it is not UTF-8.
-    func string(_ range: Range<Int>) -> String? {
-        isUTF8(range) ? repairedString(range) : nil
+    /// The text of a protobuf string, which can have any bytes in Kubernetes. As in Kubernetes' JSON, each byte that is
+    /// not UTF-8 becomes U+FFFD.
+    func string(_ range: Range<Int>) -> String { isUTF8(range) ? repairedString(range) : replacingEachByte(range) }
+
+    @inline(never)
+    private func replacingEachByte(_ range: Range<Int>) -> String {
+        var bytes: [UInt8] = []
+        var index: Int = range.lowerBound
+        while index < range.upperBound {
+            let length: Int = self[index] < 0x80 ? 1 : utf8Length(at: index, end: range.upperBound)
+            if length == 0 { bytes += "\u{fffd}".utf8 } else { unsafe bytes += buffer(index..<index + length) }
+            index += max(length, 1)
+        }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     /// The text of a range, with U+FFFD in place of invalid UTF-8.

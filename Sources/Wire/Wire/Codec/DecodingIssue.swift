@@ -15,3 +15,15 @@ public enum DecodingIssue: Hashable, Sendable {
         }
     }
 }
+
+extension DecodeError {
+    /// The error in one sentence.
+    package var explanation: String {
+        switch self {
+        case .unrecognized(let text): text
+        case .unknownKind(let apiVersion, let kind): "no kind \"\(kind)\" is known in \"\(apiVersion)\""
+        case .malformed(let text, let apiVersion, let kind): "\(kind) of \(apiVersion): \(text)"
+        case .tooBig: "the object is larger than \(InputLimits.objectBytesMax) bytes"
+        }
+    }
+}

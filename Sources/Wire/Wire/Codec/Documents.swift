@@ -1,12 +1,10 @@
 /// The documents of a file, which is YAML, JSON, or several of either.
 public enum Documents {
-    /// One document as JSON.
-    public struct Document: Sendable {
-        public var json: [UInt8]
+    /// One document in JSON.
+    struct Document {
+        var json: [UInt8]
         /// The line on which it begins, from 1.
-        public var line: Int
-        /// The strict validation error for duplicate keys in YAML; nil if there are none.
-        public var issue: String?
+        var line: Int
     }
 
     /// Why a file cannot be split into documents.
@@ -33,32 +31,6 @@ public enum Documents {
 
     /// The largest file, in bytes: many objects of the largest size.
     public static let fileBytesMax = 256 * 1024 * 1024
-
-    /// Splits a file as kubectl does.
-    ///
-    /// Text that begins with `{` is read as JSON documents, with optional white space between them. If the first or
-    /// second document is not valid JSON, the rest is read as YAML, which allows a comma before a bracket and `---`
-    /// between documents. A byte-order mark says whether the text is in UTF-8 or UTF-16.
-    public static func split(_ file: [UInt8]) throws(Failure) -> [Document] {
-        guard file.count <= fileBytesMax else {
-            throw Failure("the file is larger than \(fileBytesMax) bytes")
-        }
-        let bytes = utf8(file)
-        var documents: [Document] = []
-        let (rest, problem) = try readLeadingJSON(bytes, into: &documents)
-        var yaml: [YAMLAsJSON] = []
-        do {
-            let linesBefore = bytes[..<rest].count { $0 == 0x0a }
-            try bytes.withRawSpan { (span) throws(YAMLError) in
-                try YAMLAsJSON.read(
-                    span.extracting(rest..<bytes.count), linesBefore: linesBefore, into: &yaml)
-            }
-        } catch {
-            // If the text is neither JSON nor YAML, report the error for the format that it begins with.
-            throw yaml.isEmpty ? problem ?? Failure(error) : Failure(error)
-        }
-        return documents + yaml.map { Document(json: $0.json, line: $0.line, issue: $0.issue) }
-    }
 
     /// Reads the JSON documents that a file begins with.
     ///

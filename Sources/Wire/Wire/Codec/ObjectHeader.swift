@@ -68,11 +68,8 @@ extension ByteCursor {
 
     /// The string whose tag was just read.
     mutating func text(_ tag: Tag) throws(ProtobufError) -> String {
-        let range = try delimited(tag)
-        guard let text = string(range) else {
-            throw ProtobufError(.invalidUTF8, at: range.lowerBound)
-        }
-        return text
+        let range: Range<Int> = try delimited(tag)
+        return string(range)
     }
 
     /// The string in a field of the message that these bytes are.

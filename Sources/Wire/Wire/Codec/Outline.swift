@@ -11,7 +11,8 @@ public struct Outline: Sendable {
     /// Where the value was read from.
     enum Source {
         case yaml(YAMLNode)
-        case json(Range<Int>)
+        /// With the text of a number or a Boolean.
+        case json(Range<Int>, spelling: String?)
     }
 
     public let content: Content
@@ -28,8 +29,20 @@ public struct Outline: Sendable {
     /// Empty if this is not a list.
     public var elements: [Outline] { if case .list(let elements) = content { elements } else { [] } }
 
+    public var isJSON: Bool { if case .json = source { true } else { false } }
+
     /// Nil if this is not a string.
     public var text: String? { if case .scalar(let text) = content { text } else { nil } }
+
+    /// A string, or a number or a Boolean as it is written: `1.10`, `yes`. Nil for other values.
+    public var spelling: String? {
+        switch source {
+        case .json(_, let spelling): return spelling ?? text
+        case .yaml(let node):
+            guard case .scalar(let scalar, let spelling) = node.content, scalar != .null else { return nil }
+            return text ?? spelling
+        }
+    }
 
     /// The keys that are written more than once in a map, each with the line of the repetition. Overriding a key from a
     /// YAML merge is no repetition.
@@ -82,7 +95,7 @@ extension Outline {
     init(_ node: YAMLNode, line: Int) {
         let content: Content =
             switch node.content {
-            case .scalar(.string(let text)): .scalar(text)
+            case .scalar(.string(let text), _): .scalar(text)
             case .scalar: .scalar(nil)
             case .sequence(let elements): .list(elements.map { Outline($0, line: $0.line) })
             case .mapping(let entries): .map(entries.map { ($0.key, Outline($0.value, line: $0.value.keyLine)) })
@@ -109,6 +122,7 @@ private struct JSONOutlineReader {
         let start = syntax.cursor.position
         let line = keyLine ?? lineNumber(at: start)
         let content: Outline.Content
+        var spelling: String?
         switch kind {
         case .object: content = .map(try members())
         case .array: content = .list(try elements())
@@ -116,8 +130,9 @@ private struct JSONOutlineReader {
         case .number, .bool, .null:
             try syntax.skipValue()
             content = .scalar(nil)
+            if kind != .null { spelling = syntax.cursor.repairedString(start..<syntax.cursor.position) }
         }
-        return Outline(content: content, line: line, source: .json(start..<syntax.cursor.position))
+        return Outline(content: content, line: line, source: .json(start..<syntax.cursor.position, spelling: spelling))
     }
 
     private mutating func members() throws(JSONError) -> [(key: String, value: Outline)] {

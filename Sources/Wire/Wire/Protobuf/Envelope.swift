@@ -49,9 +49,7 @@ public struct Envelope: Equatable, Sendable {
                 continue
             }
             let range = try cursor.delimited(tag)
-            guard let text = cursor.string(range) else {
-                throw ProtobufError(.invalidUTF8, at: range.lowerBound)
-            }
+            let text: String = cursor.string(range)
             if tag.number == 1 { apiVersion = text } else { kind = text }
         }
     }

@@ -171,7 +171,7 @@ struct ProtobufDecoder {
         while !cursor.isAtEnd {
             let tag = try cursor.tag()
             switch tag.number {
-            case 1: key = try Self.string(cursor, try cursor.delimited(tag))
+            case 1: key = try cursor.text(tag)
             case 2: value = try element(field, tag, &cursor, depth: depth)
             default: try cursor.skip(tag)
             }
@@ -205,7 +205,7 @@ extension ProtobufDecoder {
             }
             return try number(field, &cursor)
         case .double: return .double(Double(bitPattern: try cursor.fixed64(tag)))
-        case .string: return .string(try Self.string(cursor, try cursor.delimited(tag)))
+        case .string: return .string(try cursor.text(tag))
         case .bytes: return .bytes(cursor.array(try cursor.delimited(tag)))
         case .message:
             guard let type = field.type else { preconditionFailure("a message has a type") }
@@ -242,15 +242,6 @@ extension ProtobufDecoder {
         }
     }
 
-    private static func string(_ cursor: ByteCursor, _ range: Range<Int>) throws(ProtobufError)
-        -> String
-    {
-        guard let string = cursor.string(range) else {
-            throw ProtobufError(.invalidUTF8, at: range.lowerBound)
-        }
-        return string
-    }
-
     static func special(_ kind: FieldKind, _ bytes: ByteCursor, depthMax: Int = InputLimits.depthMax)
         throws(ProtobufError)
         -> Value
@@ -285,7 +276,7 @@ extension ProtobufDecoder {
         while !cursor.isAtEnd {
             let tag = try cursor.tag()
             if tag.number == 1 {
-                list.append(.string(try string(cursor, try cursor.delimited(tag))))
+                list.append(.string(try cursor.text(tag)))
             } else {
                 try cursor.skip(tag)
             }
@@ -308,7 +299,7 @@ extension ProtobufDecoder {
     {
         switch fields.first {
         case 0: .int(Int64(Int32(truncatingIfNeeded: fields.second)))
-        case 1: .string(try string(bytes, fields.bytes ?? bytes.end..<bytes.end))
+        case 1: .string(bytes.string(fields.bytes ?? bytes.end..<bytes.end))
         default: throw ProtobufError(.invalidIntOrString, at: bytes.position)
         }
     }

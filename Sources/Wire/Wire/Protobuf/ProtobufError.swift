@@ -6,7 +6,6 @@ public struct ProtobufError: Error, Equatable, CustomStringConvertible {
         case invalidFieldNumber
         /// The wire type in the bytes, with protobuf's numbers.
         case wrongWireType(UInt8)
-        case invalidUTF8
         case invalidQuantity
         case invalidTime
         case invalidIntOrString
@@ -47,7 +46,6 @@ public struct ProtobufError: Error, Equatable, CustomStringConvertible {
         case .overlongVarint: "a varint is longer than 64 bits"
         case .invalidFieldNumber: "a field has a number that is not allowed"
         case .wrongWireType(let type): "wire type \(type) does not fit the field"
-        case .invalidUTF8: "a string is not UTF-8"
         case .invalidQuantity: "a quantity is not valid"
         case .invalidTime: "a time has invalid nanoseconds"
         case .invalidIntOrString: "neither an int nor a string"

@@ -112,6 +112,11 @@ public struct ConfigurationMap: Sendable {
         return try ConfigurationMap(value, path: path(field), fields: fields, otherFields)
     }
 
+    /// Returns an empty map if the field is not there.
+    public func mapOrEmpty(_ field: String, fields: [String]) throws(ConfigurationError) -> ConfigurationMap {
+        try ConfigurationMap(value(field) ?? .map(ValueMap()), path: path(field), fields: fields, otherFields)
+    }
+
     /// Returns an empty list if the field is not there.
     ///
     /// - Parameter areSecret: Whether the maps have secrets.

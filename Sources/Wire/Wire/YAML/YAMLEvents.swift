@@ -1,5 +1,3 @@
-private import CYAML
-
 /// An event of libyaml's parser.
 struct YAMLEvent {
     enum Content {
@@ -14,7 +12,10 @@ struct YAMLEvent {
         case other
     }
 
-    let content: Content
+    enum Style { case plain, doubleQuoted, flow, other }
+
+    var content: Content
+    var style: Style = .other
     let anchor: String?
     let tag: String?
     /// From 1.
@@ -39,107 +40,55 @@ public struct YAMLError: Error, Equatable, CustomStringConvertible {
     }
 }
 
-/// libyaml's parser over a copy of the input. The only user of libyaml's parser.
-///
-/// Owns its `yaml_parser_t` and frees it exactly once.
-@safe struct YAMLEvents: ~Copyable {
-    private let parser: UnsafeMutablePointer<yaml_parser_t>
-    private let input: UnsafeMutableBufferPointer<UInt8>
-    /// The number of lines in the file before the input.
-    private let linesBefore: Int
+/// The events of a text in the dialect of Kubernetes or of libyaml.
+struct YAMLEvents: ~Copyable {
+    private var parser: YAMLParser
+    private var respelling: YAMLDialect.Respelling?
+    private var count = 0
+    /// The number of open brackets and braces.
+    private var flowDepth = 0
+    /// The first value that Kubernetes' parser would have ended at a question mark.
+    private(set) var questionMark: YAMLError?
 
     /// - Parameter endsLine: Whether to add a line end to a last line without one.
     init(_ bytes: RawSpan, linesBefore: Int = 0, endsLine: Bool = false) {
-        self.linesBefore = linesBefore
-        unsafe input = .allocate(capacity: bytes.byteCount + 1)
-        let copy = unsafe input
-        unsafe bytes.withUnsafeBytes { source in
-            for index in 0..<source.count { unsafe copy[index] = unsafe source[index] }
-        }
-        var count = bytes.byteCount
-        if endsLine, count > 0, unsafe input[count - 1] != 0x0a {
-            unsafe input[count] = 0x0a
-            count += 1
-        }
-        unsafe parser = .allocate(capacity: 1)
-        let isReady = unsafe yaml_parser_initialize(parser) == 1
-        precondition(isReady, "libyaml is out of memory")
-        unsafe yaml_parser_set_input_string(parser, input.baseAddress, count)
-    }
-
-    deinit {
-        unsafe yaml_parser_delete(parser)
-        unsafe parser.deallocate()
-        unsafe input.deallocate()
+        parser = YAMLParser(bytes, linesBefore: linesBefore, endsLine: endsLine)
     }
 
     mutating func next() throws(YAMLError) -> YAMLEvent {
-        var event = unsafe yaml_event_t()
-        guard unsafe yaml_parser_parse(parser, &event) == 1 else { throw error() }
-        defer { unsafe yaml_event_delete(&event) }
-        return unsafe YAMLEvent(event, linesBefore: linesBefore)
-    }
-
-    /// The position and text of the error, as go-yaml reports them: the line of the context, if there is one.
-    private func error() -> YAMLError {
-        let isScanner = unsafe parser.pointee.error == YAML_SCANNER_ERROR
-        let context = unsafe Int(clamping: parser.pointee.context_mark.line)
-        let problem = unsafe Int(clamping: parser.pointee.problem_mark.line)
-        let line = context != 0 ? context : problem
-        let text = unsafe parser.pointee.problem.map { unsafe String(cString: $0) }
-        return YAMLError(
-            text ?? "unknown problem parsing YAML content",
-            line: line == 0 ? 0 : linesBefore + (isScanner ? line + 1 : line),
-            sourceLine: linesBefore + 1 + linesBeforeMistake(text ?? "", context: context, problem: problem))
-    }
-
-    /// Problems that show only after the construct that has them, such as a quote that is never closed.
-    private static let lateProblems = [
-        "could not find expected ':'", "found unexpected end of stream", "found unexpected document indicator",
-        "did not find expected ','",
-    ]
-
-    private func linesBeforeMistake(_ text: String, context: Int, problem: Int) -> Int {
-        guard unsafe parser.pointee.error == YAML_READER_ERROR else {
-            return Self.lateProblems.contains(where: text.hasPrefix) ? context : problem
+        var event: YAMLEvent
+        do throws(YAMLError) { event = try parser.next() } catch { event = try respelled(after: error) }
+        count += 1
+        switch event.content {
+        case .sequenceStart, .mappingStart: if event.style == .flow || flowDepth > 0 { flowDepth += 1 }
+        case .sequenceEnd, .mappingEnd: if flowDepth > 0 { flowDepth -= 1 }
+        case .scalar(let text, let isImplicit):
+            if flowDepth > 0, event.style == .plain, questionMark == nil, text.utf8.contains(UInt8(ascii: "?")) {
+                questionMark = YAMLDialect.questionMark(line: event.line)
+            }
+            if let restored = respelling?.restored(text, isDoubleQuoted: event.style == .doubleQuoted) {
+                event.content = .scalar(restored, isImplicit: isImplicit)
+            }
+        default: break
         }
-        var count = 0
-        for index in 0..<(unsafe min(Int(clamping: parser.pointee.problem_offset), input.count - 1)) {
-            if unsafe input[index] == 0x0a { count += 1 }
-        }
-        return count
+        return event
     }
-}
 
-extension YAMLEvent {
-    fileprivate init(_ event: yaml_event_t, linesBefore: Int) {
-        line = unsafe linesBefore + Int(clamping: event.start_mark.line) + 1
-        switch unsafe event.type {
-        case YAML_STREAM_END_EVENT: (content, anchor, tag) = (.streamEnd, nil, nil)
-        case YAML_DOCUMENT_START_EVENT: (content, anchor, tag) = (.documentStart, nil, nil)
-        case YAML_DOCUMENT_END_EVENT: (content, anchor, tag) = (.documentEnd, nil, nil)
-        case YAML_ALIAS_EVENT:
-            (content, anchor, tag) = (.alias(unsafe text(event.data.alias.anchor) ?? ""), nil, nil)
-        case YAML_SCALAR_EVENT:
-            let data = unsafe event.data.scalar
-            let value = unsafe UnsafeBufferPointer(start: data.value, count: data.length)
-            let isImplicit = unsafe data.plain_implicit != 0
-            content = .scalar(
-                unsafe String(decoding: value, as: UTF8.self), isImplicit: isImplicit)
-            (anchor, tag) = unsafe (text(data.anchor), text(data.tag))
-        case YAML_SEQUENCE_START_EVENT:
-            let data = unsafe event.data.sequence_start
-            (content, anchor, tag) = unsafe (.sequenceStart, text(data.anchor), text(data.tag))
-        case YAML_SEQUENCE_END_EVENT: (content, anchor, tag) = (.sequenceEnd, nil, nil)
-        case YAML_MAPPING_START_EVENT:
-            let data = unsafe event.data.mapping_start
-            (content, anchor, tag) = unsafe (.mappingStart, text(data.anchor), text(data.tag))
-        case YAML_MAPPING_END_EVENT: (content, anchor, tag) = (.mappingEnd, nil, nil)
-        default: (content, anchor, tag) = (.other, nil, nil)
+    mutating func skipDocument() throws(YAMLError) {
+        while true {
+            switch try next().content {
+            case .documentEnd, .streamEnd: return
+            default: continue
+            }
         }
     }
-}
 
-private func text(_ bytes: UnsafeMutablePointer<yaml_char_t>?) -> String? {
-    unsafe bytes.map { unsafe String(cString: $0) }
+    /// Parses the text once more, with Kubernetes' spellings, and returns the event at which libyaml has failed.
+    private mutating func respelled(after error: YAMLError) throws(YAMLError) -> YAMLEvent {
+        guard respelling == nil, let text = YAMLDialect.Respelling(parser.text) else { throw error }
+        respelling = text
+        parser = unsafe YAMLParser(text.bytes.span.bytes, linesBefore: parser.linesBefore, endsLine: false)
+        for _ in 0..<count { _ = try parser.next() }
+        return try parser.next()
+    }
 }

@@ -1,7 +1,7 @@
 /// A YAML document with expanded aliases and typed scalars.
 struct YAMLNode {
     enum Content {
-        case scalar(YAMLScalar)
+        case scalar(YAMLScalar, spelling: String)
         case sequence([YAMLNode])
         /// In the order of the text, with the entries of merge keys in their place. The last of equal keys applies.
         case mapping([(key: String, value: YAMLNode)])
@@ -45,6 +45,8 @@ struct YAMLComposer: ~Copyable {
         events = YAMLEvents(bytes, linesBefore: linesBefore, endsLine: endsLine)
     }
 
+    var questionMark: YAMLError? { events.questionMark }
+
     /// The next document, or nil after the last.
     mutating func document() throws(YAMLError) -> YAMLDocument? {
         (anchors, repeated, nodes) = ([:], [], 0)
@@ -71,7 +73,8 @@ struct YAMLComposer: ~Copyable {
         case .scalar(let text, let isImplicit):
             let scalar = try scalar(text, isImplicit, event)
             // An alias of a long text expands to as much as many short ones.
-            node = YAMLNode(content: .scalar(scalar), count: 1 + text.utf8.count / 64, height: 0, line: event.line)
+            let count: Int = 1 + text.utf8.count / 64
+            node = YAMLNode(content: .scalar(scalar, spelling: text), count: count, height: 0, line: event.line)
         case .sequenceStart: node = try sequence(depth, event.line)
         case .mappingStart: node = try mapping(depth, event.line)
         default: throw YAMLError("did not find expected node content", line: event.line)
@@ -173,7 +176,7 @@ struct YAMLComposer: ~Copyable {
 
     /// A key as a JSON name.
     private static func name(_ key: YAMLNode, _ line: Int) throws(YAMLError) -> String {
-        guard case .scalar(let scalar) = key.content else {
+        guard case .scalar(let scalar, _) = key.content else {
             throw YAMLError("invalid map key", line: line)
         }
         switch scalar {

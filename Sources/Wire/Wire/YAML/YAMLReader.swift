@@ -34,30 +34,6 @@ public struct YAMLAsJSON: Sendable {
         return try YAMLAsJSON(YAMLDocument(root: root, line: document.line, repeated: document.repeated))
     }
 
-    /// Reads all documents, except empty ones. As in kubectl, lines that begin with `---` separate them, each is
-    /// parsed separately, and the last line may lack its end.
-    public static func all(of bytes: RawSpan) throws(YAMLError) -> [YAMLAsJSON] {
-        var all: [YAMLAsJSON] = []
-        try read(bytes, linesBefore: 0, into: &all)
-        return all
-    }
-
-    /// Like ``all(of:)``, but also adds the documents before an error.
-    static func read(
-        _ bytes: RawSpan, linesBefore: Int, into all: inout [YAMLAsJSON]
-    ) throws(YAMLError) {
-        let parts = try bytes.withCursor { (cursor) throws(YAMLError) in
-            try Self.parts(of: cursor, linesBefore)
-        }
-        for part in parts {
-            var composer = YAMLComposer(
-                bytes.extracting(part.range), linesBefore: part.linesBefore, endsLine: true)
-            guard let document = try composer.document() else { continue }
-            if case .scalar(.null) = document.root.content { continue }
-            all.append(try YAMLAsJSON(document))
-        }
-    }
-
     /// Splits at lines that begin with `---`.
     static func parts(of bytes: ByteCursor, _ linesBefore: Int) throws(YAMLError)
         -> [(range: Range<Int>, linesBefore: Int)]
@@ -102,7 +78,7 @@ public struct YAMLAsJSON: Sendable {
     static func write(_ node: YAMLNode, into writer: inout ByteWriter) throws(YAMLError) {
         guard writer.count <= InputLimits.objectBytesMax else { throw tooBig }
         switch node.content {
-        case .scalar(let scalar): try write(scalar, into: &writer)
+        case .scalar(let scalar, _): try write(scalar, into: &writer)
         case .sequence(let elements):
             var separator = UInt8(ascii: "[")
             for element in elements {

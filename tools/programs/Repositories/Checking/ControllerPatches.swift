@@ -27,14 +27,14 @@ struct ControllerPatches {
         // A kustomization that is not rendered may add patches to such an object.
         let files = Set(units.filter { !$0.isRendered }.flatMap(\.kustomizations).flatMap(\.patches))
         for file in files where file.mentions("patches:") {
-            pending += ((try? ToolFile(at: file))?.documents ?? []).map(\.outline)
+            pending += ((try? ConfigurationFile(at: file))?.documents ?? []).map(\.outline)
         }
         while patches.count < Self.patchesMax, let object = pending.popLast() {
             let list: Outline? = object["spec"]?["patches"] ?? object["spec"]?["source"]?["kustomize"]?["patches"]
             for entry in list?.elements ?? [] {
                 // A patch that cannot be parsed sets nothing.
                 guard let text = entry["patch"]?.text,
-                    let content = (try? ToolFile(Array(text.utf8)))?.documents.first?.outline
+                    let content = (try? ConfigurationFile(whole: Array(text.utf8)))?.documents.first?.outline
                 else { continue }
                 let name: String = (entry["target"] ?? content["metadata"])?["name"]?.text ?? ""
                 let isPattern: Bool = name.contains { "*+|[(".contains($0) }

@@ -110,7 +110,7 @@ struct Substitution {
             else { return value }
             guard field.attempts > 0 else { return .string(text) }
             guard field.isUnknown else {
-                return (try? ToolFile(Array(text.utf8)))?.documents.first?.value ?? .string(text)
+                return (try? ConfigurationFile(whole: Array(text.utf8)))?.documents.first?.value ?? .string(text)
             }
             return [.int(variant == 0 ? 1 : 31_999), .bool(variant == 0), .null][min(field.attempts - 1, 2)]
         default: return value

@@ -22,6 +22,9 @@ extension Renderer {
         if let locked = (release.values + [chart.valuesFile]).first(where: \.isEncrypted) {
             throw Withheld(reason: "\(names[locked]) is encrypted", remedy: "run `git-crypt unlock`")
         }
+        for file in [chart.file, chart.valuesFile] + release.values where permissions.permitsReading(file) {
+            unit.notes += Verdict.repeatedKeys(in: file, names)
+        }
         guard let helm = find("helm") else { throw Withheld(reason: "helm is not on the PATH", remedy: "install Helm") }
         var stage: Stage = stage
         let place: Path = stage.mirror(of: chart.directory)

@@ -13,6 +13,7 @@ extension Renderer {
             unit.notes += kustomization.omissions.map {
                 .notRendered(file: file, line: $0.line, $0.part, remedy: $0.remedy)
             }
+            unit.notes += Verdict.repeatedKeys(in: kustomization.file, names)
             guard let problem = kustomization.problem else { continue }
             guard !TemplateText.explainsSyntaxError(in: try kustomization.file.read()) else {
                 throw Withheld(reason: "\(file) is a template")
@@ -51,7 +52,7 @@ extension Renderer {
         }
         var findings: [Verdict] = []
         for patch in all.flatMap(\.patches) {
-            do throws(ToolFile.Problem) { _ = try ToolFile(at: patch) } catch {
+            do throws(ConfigurationFile.Problem) { _ = try ConfigurationFile(at: patch) } catch {
                 findings.append(.syntax(file: names[patch], error))
             }
         }
@@ -66,7 +67,9 @@ extension Renderer {
             kustomization.references.map { (kustomization.file, $0) }
         }
         for (file, reference) in entries where reference.isPatch && message.cause == .missingPart {
-            let objects: [ObjectIdentity] = ((try? ToolFile(at: reference.path))?.maps ?? []).map { ObjectIdentity($0) }
+            let objects: [ObjectIdentity] = ((try? ConfigurationFile(at: reference.path))?.maps ?? []).map {
+                ObjectIdentity($0)
+            }
             if objects.contains(where: { message.has("\($0.kind).") && message.has("/\($0.name).") }) {
                 return (file, reference.line)
             }
@@ -86,7 +89,7 @@ extension Renderer {
         for resource in resources {
             let bytes = try Files.read(resource.description)
             guard bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]),
-                try ToolFile(at: resource).documents.count > 1
+                try ConfigurationFile(at: resource).documents.count > 1
             else { continue }
             throw Withheld(
                 reason: "kustomize reads only the first document of \(names[resource]), which is in UTF-16",
@@ -121,7 +124,7 @@ extension Renderer {
     /// Replaces kustomize's annotation with the name of the file that it refers to.
     private func located(_ rendered: Manifest, in directory: Path) -> Manifest {
         guard let text = rendered.outline?["metadata"]?["annotations"]?[Self.originAnnotation]?.text,
-            var object = rendered.content, let origin = (try? ToolFile(Array(text.utf8)))?.maps.first
+            var object = rendered.content, let origin = (try? ConfigurationFile(whole: Array(text.utf8)))?.maps.first
         else { return rendered }
         var manifest: Manifest = rendered
         object.remove([Self.originAnnotation], from: "metadata", "annotations")

@@ -83,7 +83,8 @@ final class SourceMap {
 
     private func documents(in file: Path) -> [Document] {
         if let known = parsed[file] { return known }
-        let documents: [Document] = ((try? ToolFile(at: file))?.documents ?? []).flatMap { document -> [Document] in
+        let documents: [Document] = ((try? ConfigurationFile(at: file))?.documents ?? []).flatMap {
+            document -> [Document] in
             let items = zip(document.value.asMap?["items"]?.asList ?? [], document.outline["items"]?.elements ?? [])
             return [document] + items.map { (value: $0, outline: $1) }
         }

@@ -7,7 +7,7 @@ struct Chart: Sendable {
     let directory: Path
     private(set) var content = ValueMap()
     private(set) var dependencies: [ValueMap] = []
-    private(set) var problem: (file: Path, cause: ToolFile.Problem)?
+    private(set) var problem: (file: Path, cause: ConfigurationFile.Problem)?
 
     static let fileName = "Chart.yaml"
     /// Lists the dependencies of a chart for Helm 2.
@@ -19,8 +19,8 @@ struct Chart: Sendable {
         guard file.isFile, permissions.permitsReading(file) else { return nil }
         for path in [file, directory.appending(Self.requirementsName)]
         where path.isFile && permissions.permitsReading(path) {
-            do throws(ToolFile.Problem) {
-                let map: ValueMap = try ToolFile(at: path).maps.first ?? ValueMap()
+            do throws(ConfigurationFile.Problem) {
+                let map: ValueMap = try ConfigurationFile(at: path).maps.first ?? ValueMap()
                 if path == file { content = map }
                 if map["dependencies"] != nil { dependencies = map.maps("dependencies") }
             } catch { problem = (path, error) }
@@ -72,7 +72,8 @@ struct Chart: Sendable {
     }
 
     func line(of dependency: String) -> Int {
-        let entries: [Outline] = (try? ToolFile(at: file))?.documents.first?.outline["dependencies"]?.elements ?? []
+        let entries: [Outline] =
+            (try? ConfigurationFile(at: file))?.documents.first?.outline["dependencies"]?.elements ?? []
         return entries.first { $0["name"]?.text == dependency }?.line ?? 1
     }
 }

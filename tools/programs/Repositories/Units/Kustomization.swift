@@ -23,7 +23,7 @@ struct Kustomization: Sendable {
     /// Has no omitted parts, and refers to directories by their resolved paths.
     private(set) var content = ValueMap()
     private(set) var omissions: [Omission] = []
-    private(set) var problem: ToolFile.Problem?
+    private(set) var problem: ConfigurationFile.Problem?
     private(set) var references: [Reference] = []
     /// The directories of bases and components.
     private(set) var children: [Path] = []
@@ -60,7 +60,7 @@ struct Kustomization: Sendable {
         self.file = file
         self.permissions = permissions
         let document: (value: Value, outline: Outline)?
-        do throws(ToolFile.Problem) { document = try ToolFile(at: file).documents.first } catch {
+        do throws(ConfigurationFile.Problem) { document = try ConfigurationFile(at: file).documents.first } catch {
             problem = error
             return
         }
@@ -137,7 +137,8 @@ struct Kustomization: Sendable {
         guard Self.pluginFields.contains(field), isInline || path.exists && permissions.permitsReading(path) else {
             return needs
         }
-        let maps: [ValueMap] = (try? isInline ? ToolFile(Array(text.utf8)) : ToolFile(at: path))?.maps ?? []
+        let maps: [ValueMap] =
+            (try? isInline ? ConfigurationFile(whole: Array(text.utf8)) : ConfigurationFile(at: path))?.maps ?? []
         // What the plugins of a directory read is only known once it is rendered.
         if path.isDirectory { needs.plugin = "the plugins in \(text)" }
         for map in maps {

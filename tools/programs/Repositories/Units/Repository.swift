@@ -198,7 +198,7 @@ struct Repository {
         guard entries.isEmpty, file.path.hasSuffix(".yaml") || file.path.hasSuffix(".yml"),
             let bytes = (try? Files.read(file.path, bytesMax: Self.otherFileBytesMax)).map(Documents.utf8)
         else { return nil }
-        do throws(ToolFile.Problem) { _ = try ToolFile(bytes) } catch {
+        do throws(ConfigurationFile.Problem) { _ = try ConfigurationFile(whole: bytes) } catch {
             if !TemplateText.explainsSyntaxError(in: bytes) { return .syntax(file: file.name, error, .warning) }
         }
         return nil

@@ -1,4 +1,5 @@
 import ByteText
+import Wire
 
 /// Tells a template from a YAML file with a mistake.
 enum TemplateText {
@@ -11,7 +12,9 @@ enum TemplateText {
         let lines: [String] = bytes.textLines
         let plain: [String] = lines.map(withoutDirectives)
         guard plain != lines else { return false }
-        do throws(ToolFile.Problem) { _ = try ToolFile(Array(plain.joined(separator: "\n").utf8)) } catch {
+        do throws(ConfigurationFile.Problem) {
+            _ = try ConfigurationFile(whole: Array(plain.joined(separator: "\n").utf8))
+        } catch {
             // The branches of a condition need not be valid together. No block scalar has a line without indentation.
             return lines.contains { line in delimiters.contains { line.hasPrefix($0.open) } }
         }

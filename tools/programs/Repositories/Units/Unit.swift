@@ -1,5 +1,6 @@
 import Manifests
 import OfflineValidation
+import Wire
 
 /// Objects that are applied together, and are checked as one cluster.
 struct Unit: Sendable {
@@ -73,7 +74,20 @@ extension Verdict {
         Verdict(file: file, Finding(rule: rule, severity: .error, line: line, message: message, suggestion: suggestion))
     }
 
-    static func syntax(file: String, _ problem: ToolFile.Problem, _ severity: Finding.Severity = .error) -> Verdict {
+    /// kustomize and Helm take the last of equal keys without a word.
+    static func repeatedKeys(in file: Path, _ names: PathNames) -> [Verdict] {
+        // A file that cannot be parsed is reported when it is rendered.
+        ((try? ConfigurationFile(at: file))?.repeatedKeys ?? []).map { key in
+            let finding = Finding(
+                rule: .duplicateField, severity: .warning, line: key.line, message: key.message,
+                suggestion: "only its last value is used")
+            return Verdict(file: names[file], finding)
+        }
+    }
+
+    static func syntax(file: String, _ problem: ConfigurationFile.Problem, _ severity: Finding.Severity = .error)
+        -> Verdict
+    {
         Verdict(file: file, Finding(rule: .syntax, severity: severity, line: problem.line, message: problem.message))
     }
 }

@@ -33,7 +33,7 @@ extension Cluster {
             let pager = client.jsonPager(at: resource.path(namespace: namespace), Selection(labels: selector))
             let items = try await pager.all { progress.advance(by: 0, detail: ", \(objects.count + $0) objects") }
             for item in items {
-                guard var object = item.jsonObject else { throw unreadable(resource.name) }
+                guard var object = readable(item, of: resource.kind) else { continue }
                 object["apiVersion"] = .string(resource.apiVersion)
                 object["kind"] = .string(resource.kind)
                 objects.append(object)
@@ -41,6 +41,16 @@ extension Cluster {
             progress.advance(by: 1, detail: ", \(objects.count) objects")
         }
         return objects
+    }
+
+    private func readable(_ json: [UInt8], of kind: String) -> ValueMap? {
+        var reason: String = "it is no JSON object"
+        do throws(JSONError) { if case .map(let object) = try Value(json: json) { return object } } catch {
+            reason = error.description
+        }
+        let name: String = JSONParts.name(ofObject: json[...])
+        client.transport.warn("\(kind) \(name) is left out, because it cannot be read: \(reason)")
+        return nil
     }
 
     private func readInBulk(
@@ -54,8 +64,7 @@ extension Cluster {
             while let message = try await call.nextMessage() {
                 let before: Int = current
                 for (selection, json) in try BulkMessages.objects(message) {
-                    guard let object = json.jsonObject else { throw unreadable("a bulk read") }
-                    objects.append(object)
+                    if let object = readable(json, of: "object") { objects.append(object) }
                     current = max(current, selection)
                 }
                 progress.advance(by: current - before, detail: ", \(objects.count) objects")

@@ -29,11 +29,22 @@ struct Inspect: ParsableCommand {
     }
 
     private func show(_ bytes: [UInt8], _ name: String) throws {
-        let places: [Range<Int>]
+        let places: [Frames.Part]
         do { places = try Frames.split(bytes) } catch { throw Failure(.data, "\(name): \(error)") }
         var lines: [String] = []
         var failure: Failure?
-        for place in places where failure == nil { failure = inspect(bytes, place, name, &lines) }
+        for place in places where failure == nil {
+            if let label = place.label { lines.append(label) }
+            switch place.content {
+            case .envelope: failure = inspect(bytes, place.range, name, &lines)
+            case .json:
+                guard Array(bytes[place.range]).jsonObject != nil else {
+                    throw Failure(.data, "\(name): byte \(place.range.lowerBound): neither protobuf nor a line of JSON")
+                }
+                lines.append("          JSON \(String(decoding: bytes[place.range], as: UTF8.self))")
+            case .encrypted(let encryption): lines.append(encryption)
+            }
+        }
         try OutputFile.write(Array((lines.map(\.printable).joined(separator: "\n") + "\n").utf8), to: "-")
         if let failure { throw failure }
     }

@@ -54,7 +54,7 @@ struct TwinSource: ParsableArguments {
     /// A file that cannot be read or parsed counts as a dump, whose reader names the cause.
     private static func isKubeconfig(_ path: String) -> Bool {
         guard Files.isFile(path), let bytes = try? Files.read(path, bytesMax: kubeconfigBytesMax),
-            case .map(let fields)? = try? Value(yaml: Documents.utf8(bytes))
+            case .map(let fields)? = try? ConfigurationFile(firstDocumentOf: bytes).documents.first?.value
         else { return false }
         return fields.text("kind") == "Config" || fields["kind"] == nil && fields["clusters"] != nil
     }

@@ -7,6 +7,7 @@ public import Wire
 /// The endpoints at non-resource paths.
 public struct NonResourceEndpoints: Sendable {
     private let jsonWebKeys: String
+    private let tokenAlgorithms: [String]
     private let issuer: String
     private let jsonWebKeysURL: String?
     private let serverURL: @Sendable () -> String?
@@ -24,13 +25,15 @@ public struct NonResourceEndpoints: Sendable {
     ///   - version: The response of /version.
     ///   - isLogBlocked: Whether the reader of the process's log output has stopped reading.
     public init(
-        jsonWebKeys: String, issuer: String, jsonWebKeysURL: String? = nil, version: VersionInfo = VersionInfo(),
+        jsonWebKeys: String, tokenAlgorithms: Set<String> = [], issuer: String, jsonWebKeysURL: String? = nil,
+        version: VersionInfo = VersionInfo(),
         now: @escaping @Sendable () -> Timestamp, serverURL: @escaping @Sendable () -> String? = { nil },
         isLogBlocked: @escaping @Sendable () -> Bool = { false }
     ) {
         self.isLogBlocked = isLogBlocked
         self.version = version
         self.jsonWebKeys = jsonWebKeys
+        self.tokenAlgorithms = tokenAlgorithms.sorted()
         self.issuer = issuer
         self.jsonWebKeysURL = jsonWebKeysURL
         self.serverURL = serverURL
@@ -106,7 +109,7 @@ public struct NonResourceEndpoints: Sendable {
         return """
             {"issuer":"\(issuer)","jwks_uri":"\(keysURL)","response_types_supported":\
             ["id_token"],"subject_types_supported":["public"],\
-            "id_token_signing_alg_values_supported":["ES256","RS256"]}
+            "id_token_signing_alg_values_supported":[\(tokenAlgorithms.map(\.quoted).joined(separator: ","))]}
             """
     }
 }

@@ -61,3 +61,13 @@ package enum JSONParts {
         String(decoding: value.dropFirst().prefix { $0 != UInt8(ascii: "\"") }, as: UTF8.self)
     }
 }
+
+extension JSONParts {
+    /// `NAMESPACE/NAME` of an object that cannot be decoded.
+    package static func name(ofObject bytes: ArraySlice<UInt8>) -> String {
+        guard let metadata = members(of: bytes)?["metadata"].flatMap(members), let name = metadata["name"] else {
+            return "without a name"
+        }
+        return metadata["namespace"].map { "\(text($0))/\(text(name))" } ?? text(name)
+    }
+}

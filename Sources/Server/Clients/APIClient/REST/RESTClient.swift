@@ -19,7 +19,7 @@ public struct RESTClient<Transport: RESTTransport>: APIClient {
     public func list(_ address: ResourceAddress, _ options: ListOptions) async throws(APIError) -> ObjectList {
         let response: RESTResponse = try await send("GET", address, Query(options))
         return try ResponseDecoder(response, of: address.type).list(
-            try await response.bytes(upTo: ResponseDecoder.bytesMax))
+            try await response.bytes(upTo: ResponseDecoder.bytesMax), warn: transport.warn)
     }
 
     public func watch(_ address: ResourceAddress, _ options: WatchOptions) async throws(APIError) -> any WatchStream {
@@ -28,7 +28,7 @@ public struct RESTClient<Transport: RESTTransport>: APIClient {
         var query = Query(options)
         query.add("timeoutSeconds", "\(seconds)")
         let response: RESTResponse = try await send("GET", address, query, watchTimeout: .seconds(seconds + 10))
-        return RESTWatch(response.body, try ResponseDecoder(response, of: address.type))
+        return RESTWatch(response.body, try ResponseDecoder(response, of: address.type)) { transport.warn($0) }
     }
 
     public func create(

@@ -4,6 +4,9 @@ public import APIErrors
 public protocol RESTTransport: Sendable {
     /// Returns when the head of the response has arrived.
     func send(_ request: RESTRequest) async throws(APIError) -> RESTResponse
+
+    /// Tells the user of an object that is left out.
+    func warn(_ text: String)
 }
 
 public struct RESTRequest: Sendable {

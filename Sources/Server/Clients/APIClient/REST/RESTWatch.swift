@@ -11,8 +11,10 @@ final class RESTWatch: WatchStream {
 
     private let state: Mutex<State>
     private let decoder: ResponseDecoder
+    private let warn: @Sendable (String) -> Void
 
-    init(_ body: any RESTBody, _ decoder: ResponseDecoder) {
+    init(_ body: any RESTBody, _ decoder: ResponseDecoder, warn: @escaping @Sendable (String) -> Void) {
+        self.warn = warn
         self.decoder = decoder
         state = Mutex(State(body: body, frames: WatchFrameReader(isJSON: decoder.mediaType == .json)))
     }
@@ -21,7 +23,10 @@ final class RESTWatch: WatchStream {
         while !Task.isCancelled {
             do throws(APIError) {
                 let frame = try state.withLock { state throws(APIError) in try state.frames.next() }
-                if let frame { return try decoder.event(frame) }
+                if let frame {
+                    guard let event = try decoder.event(frame, warn: warn) else { continue }
+                    return event
+                }
             } catch {
                 cancel()
                 return .error(error)

@@ -27,36 +27,60 @@ struct ResponseDecoder: Sendable {
 
     /// Decodes an object of the resource, or one of a built-in kind such as Status or Scale.
     func object(_ bytes: [UInt8]) throws(APIError) -> Message {
+        do throws(DecodeError) { return try decoded(bytes) } catch {
+            throw .noResponse("a response that is no object: \(error)")
+        }
+    }
+
+    private func decoded(_ bytes: [UInt8]) throws(DecodeError) -> Message {
         var expected: MessageType? = mediaType == .json ? type : nil
         if let own = expected, let members = JSONParts.members(of: bytes[...]),
             let kind = members["kind"].map(JSONParts.text), kind != own.kind
         {
             expected = nil
         }
-        do throws(DecodeError) {
-            return try ObjectCodec.decode(bytes, mediaType, default: expected, bytesMax: Self.bytesMax).object
-        } catch { throw .noResponse("a response that is no object: \(error)") }
+        return try ObjectCodec.decode(bytes, mediaType, default: expected, bytesMax: Self.bytesMax).object
     }
 
-    func list(_ bytes: [UInt8]) throws(APIError) -> ObjectList {
-        guard mediaType != .json else { return try jsonList(bytes) }
-        let list: Message = try object(bytes)
-        guard let field = list.type.field("items"), case .list(let values) = list[field.number] ?? .list([]) else {
-            throw .noResponse("a response that is no list: \(list.type.kind)")
+    /// - Parameter warn: Called for each item that is left out, because it cannot be read.
+    func list(_ bytes: [UInt8], warn: (String) -> Void) throws(APIError) -> ObjectList {
+        guard mediaType != .json else {
+            let list = try Self.parts(ofJSONList: bytes)
+            let items: [StoredObject] = list.items.compactMap { readable(Array($0), warn).map { StoredObject($0) } }
+            return ObjectList(items: items, resourceVersion: list.resourceVersion, continuation: list.continuation)
         }
-        let metadata: MetaV1.ListMeta = list.view(1)
+        let list: EncodedList?
+        let metadata: MetaV1.ListMeta
+        do throws(ProtobufError) {
+            list = try EncodedList(bytes)
+            metadata = MetaV1.ListMeta(
+                unchecked: try ObjectCodec.message(
+                    Array(bytes[list?.metadata ?? 0..<0]), as: MetaV1.ListMeta.messageType))
+        } catch { throw .noResponse("a response that is no list: \(error)") }
+        guard let list else { throw .noResponse("a response that is no list") }
         return ObjectList(
-            items: values.compactMap { if case .message(let item) = $0 { StoredObject(item).packed } else { nil } },
+            items: list.items.compactMap {
+                readable(list.enveloped($0, of: bytes), warn).map { StoredObject($0).packed }
+            },
             resourceVersion: ResourceVersion(metadata.resourceVersion) ?? ResourceVersion(0),
             continuation: metadata.continue.isEmpty ? nil : metadata.continue,
             remainingItemCount: metadata.remainingItemCount)
     }
 
-    private func jsonList(_ bytes: [UInt8]) throws(APIError) -> ObjectList {
-        let list = try Self.parts(ofJSONList: bytes)
-        var items: [StoredObject] = []
-        for part in list.items { items.append(StoredObject(try object(Array(part)))) }
-        return ObjectList(items: items, resourceVersion: list.resourceVersion, continuation: list.continuation)
+    private func readable(_ bytes: [UInt8], _ warn: (String) -> Void) -> Message? {
+        do throws(DecodeError) { return try decoded(bytes) } catch {
+            warn(
+                "\(type?.kind ?? "object") \(name(of: bytes)) is left out, because it cannot be read: \(error.explanation)"
+            )
+            return nil
+        }
+    }
+
+    /// `NAMESPACE/NAME` of an object that cannot be decoded.
+    private func name(of bytes: [UInt8]) -> String {
+        guard mediaType != .json else { return JSONParts.name(ofObject: bytes[...]) }
+        guard let header = try? ObjectHeader(Array(bytes[Envelope(bytes).raw])) else { return "without a name" }
+        return header.namespace.isEmpty ? header.name : "\(header.namespace)/\(header.name)"
     }
 
     static func parts(
@@ -74,10 +98,11 @@ struct ResponseDecoder: Sendable {
         return (parts, version, continuation.isEmpty ? nil : continuation)
     }
 
-    /// Decodes one frame of a watch.
-    func event(_ frame: ArraySlice<UInt8>) throws(APIError) -> WatchEvent {
+    /// Decodes one frame of a watch. Returns nil, after a warning, for a change of an object that cannot be read.
+    func event(_ frame: ArraySlice<UInt8>, warn: (String) -> Void) throws(APIError) -> WatchEvent? {
         let (name, content) = try parts(ofEvent: frame)
-        let object: Message = try object(content)
+        let isChange: Bool = ["ADDED", "MODIFIED", "DELETED"].contains(name)
+        guard let object = isChange ? readable(content, warn) : try object(content) else { return nil }
         switch name {
         case "ADDED": return .added(StoredObject(object))
         case "MODIFIED": return .modified(StoredObject(object))

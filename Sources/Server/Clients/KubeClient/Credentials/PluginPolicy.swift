@@ -50,12 +50,15 @@ struct PluginPolicy {
     /// Returns the first document of a known version.
     private func preferences() throws -> KubeconfigEntry {
         let versions: [String?] = ["kubectl.config.k8s.io/v1beta1", "kubectl.config.k8s.io/v1alpha1"]
-        let documents: [Documents.Document] = try Documents.split(Files.read(path))
-        for document in documents {
-            let entry = try KubeconfigEntry(yaml: document.json, folder: "")
+        let file = try ConfigurationFile(Files.read(path))
+        FileWarnings.shared.record(file, at: path)
+        for document in file.documents {
+            let entry = try KubeconfigEntry(document.value, folder: "")
             if try entry.text("kind") == "Preference", versions.contains(try entry.text("apiVersion")) { return entry }
         }
-        guard documents.isEmpty else { throw KubeconfigError("it has no Preference of kubectl.config.k8s.io/v1beta1") }
+        guard file.documents.isEmpty else {
+            throw KubeconfigError("it has no Preference of kubectl.config.k8s.io/v1beta1")
+        }
         return KubeconfigEntry()
     }
 

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Posix
 import Wire
 
 /// A map in a kubeconfig file: the file itself, or a cluster, a user or a context in it.
@@ -80,9 +81,7 @@ struct KubeconfigEntry: Sendable {
 
 extension KubeconfigEntry {
     /// An empty document is an empty map.
-    init(yaml: [UInt8], folder: String) throws(KubeconfigError) {
-        let root: Value
-        do { root = try Value(yaml: yaml) } catch { throw KubeconfigError(error.description) }
+    init(_ root: Value, folder: String) throws(KubeconfigError) {
         switch root {
         case .map(let fields): self.init(fields: fields, folder: folder)
         case .null: self.init(folder: folder)
@@ -90,9 +89,23 @@ extension KubeconfigEntry {
         }
     }
 
+    /// For the output of a program.
+    init(yaml: [UInt8], folder: String) throws(KubeconfigError) {
+        let root: Value
+        do { root = try Value(yaml: yaml) } catch { throw KubeconfigError(error.description) }
+        try self.init(root, folder: folder)
+    }
+
     init(path: String) throws(KubeconfigError) {
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
         let bytes: [UInt8] = try KubeconfigEntry().contents(path, for: "kubeconfig")
-        try self.init(yaml: bytes, folder: folder.isEmpty && path.hasPrefix("/") ? "/" : folder)
+        let file: KubernetesFile
+        do { file = try KubernetesFile(bytes, at: path, .takesLastKey) } catch {
+            throw KubeconfigError(error.description)
+        }
+        for key in file.outline.map({ KubeconfigKeys.unknown(in: $0) }) ?? [] {
+            FileWarnings.shared.add(key.message, line: key.line, in: path)
+        }
+        try self.init(file.value, folder: folder.isEmpty && path.hasPrefix("/") ? "/" : folder)
     }
 }

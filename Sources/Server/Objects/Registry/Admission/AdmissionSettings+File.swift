@@ -18,7 +18,7 @@ extension AdmissionSettings {
     /// - Returns: A warning for each part that has no effect, here as in Kubernetes.
     @discardableResult
     public mutating func configure(
-        _ configuration: Value, read: (_ path: String) throws(Problem) -> Value
+        _ configuration: Value, read: (_ path: String, _ plugin: String) throws(Problem) -> Value
     ) throws(Problem) -> [String] {
         let entries: [Entry]
         do throws(ConfigurationError) { entries = try Self.entries(configuration) } catch {
@@ -40,7 +40,7 @@ extension AdmissionSettings {
             }
             var own: Value = entry.configuration
             if !entry.path.isEmpty, own == .null {
-                own = try read(entry.path)
+                own = try read(entry.path, entry.name)
             } else if !entry.path.isEmpty {
                 warnings.append("\(subject) has an embedded configuration, so its path is not used")
             }

@@ -1,6 +1,7 @@
 import APIErrors
 import Store
 import StoreCore
+import Wire
 
 /// Why a stored object cannot be served.
 ///

@@ -12,9 +12,7 @@ extension SchedulerProfile {
         throws(ConfigurationError)
     {
         func arguments(_ fields: String...) throws(ConfigurationError) -> ConfigurationMap {
-            guard let arguments = try plugin.map("args", fields: fields + ["apiVersion", "kind"]) else {
-                throw plugin.problem("args", "is needed")
-            }
+            let arguments: ConfigurationMap = try plugin.mapOrEmpty("args", fields: fields + ["apiVersion", "kind"])
             let kind = try arguments.text("kind") ?? name + "Args"
             guard kind == name + "Args" else { throw arguments.problem("kind", "takes \(name)Args") }
             return arguments

@@ -105,7 +105,11 @@ public final class EtcdObjects: Sendable {
         do throws(Problem) {
             var object = try object(value, of: parts.collection)
             complete(&object)
-            return Translation(entry: Entry(key: key, value: ObjectCodec.bytes(object)))
+            let bytes: [UInt8] = ObjectCodec.bytes(object)
+            guard bytes.count <= InputLimits.storedBytesMax else {
+                throw Problem.undecodable("it is larger than \(InputLimits.storedBytesMax) bytes")
+            }
+            return Translation(entry: Entry(key: key, value: bytes))
         } catch { return Translation(entry: Entry(key: key, value: entry.value), problem: error) }
     }
 

@@ -1,32 +1,17 @@
 import Posix
 import Wire
 
-/// A YAML or JSON file that configures a tool, such as a kustomization.
-struct ToolFile {
-    struct Problem: Error {
-        var line = 1
-        let message: String
-    }
-
-    private(set) var documents: [(value: Value, outline: Outline)] = []
-
+extension ConfigurationFile {
     init(at path: Path) throws(Problem) {
         let bytes: [UInt8]
         do throws(FileError) { bytes = try path.read() } catch { throw Problem(message: "\(error)") }
-        try self.init(bytes)
+        try self.init(whole: bytes)
     }
 
-    init(_ bytes: [UInt8]) throws(Problem) {
-        var results: [Result<Documents.Outlined, Documents.Failure>] = []
-        Documents.forEachOutlined(in: bytes) { results.append($0) }
-        for result in results {
-            do {
-                var document: Documents.Outlined = try result.get()
-                documents.append((try Value(json: document.json(of: document.outline)), document.outline))
-            } catch let failure as Documents.Failure {
-                throw Problem(line: failure.line, message: failure.problem)
-            } catch { throw Problem(message: "\(error)") }
-        }
+    /// Rejects text that is in no document.
+    init(whole bytes: [UInt8]) throws(Problem) {
+        try self.init(bytes)
+        if let remainder = remainders.first { throw remainder }
     }
 
     /// The documents that are maps.
