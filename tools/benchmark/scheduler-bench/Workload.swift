@@ -1,4 +1,5 @@
 import SchedulerEngine
+import SeededRandomness
 
 /// The pods that a run schedules on a cluster where 600 Deployments already have pods.
 enum Workload: CaseIterable {
@@ -12,6 +13,8 @@ enum Workload: CaseIterable {
     case antiAffinity
     /// Each pod has to remove another.
     case preemption
+    /// Each pod has its own Job, and one of 1,008 sizes.
+    case variedJobs
 
     var name: String {
         switch self {
@@ -24,6 +27,7 @@ enum Workload: CaseIterable {
         case .affinity: "affinity to pods in the zone"
         case .antiAffinity: "anti-affinity on hosts"
         case .preemption: "preemption"
+        case .variedJobs: "Jobs of varied sizes"
         }
     }
 
@@ -74,6 +78,13 @@ enum Workload: CaseIterable {
             var pod = PodDescription.replica("important", number, milliCPU: 20_000)
             pod.priority = 1000
             return pod
+        case .variedJobs:
+            var random = SeededRandom(seed: UInt64(number))
+            let amounts = ResourceAmounts(
+                milliCPU: Int64(1 + random.next() % 16) * 250, memoryBytes: Int64(2 + random.next() % 63) << 26)
+            return PodDescription(
+                name: PodName("default", "job-\(number)"), uid: "job-\(number)", labels: ["job-name": "job-\(number)"],
+                requests: PodRequests(containers: [ContainerRequests(amounts)]), owner: "job-\(number)")
         }
     }
 

@@ -1,6 +1,6 @@
 // Prints what the engine alone can do on one core:
 // `scheduler-bench [PLUGIN-DIRECTORY [STRATEGY[=JSON]...]]`; `built-in` is a strategy, too, and `pauses` in place of
-// strategies prints only what holds up decisions.
+// strategies prints only what holds up decisions. `varied` prints only the time for a pod of a varied size.
 
 internal import Glibc
 import SchedulerEngine
@@ -17,6 +17,10 @@ let loader = PluginLoader(directory: directory)
 let (nodes, bound) = (5000, 50_000)
 if chosen == ["pauses"] {
     try printPauses()
+    exit(0)
+}
+if chosen == ["varied"] {
+    try printVariedJobs()
     exit(0)
 }
 print("decisions/s, \(nodes) nodes, \(bound) pods bound")
@@ -40,6 +44,21 @@ for strategy in chosen where strategy != PluginHost.builtInID {
         let (used, bound, churned) = cluster.packing(seed: seed)
         let ratios = "\(ratio(used, bound)) placed, \(ratio(churned.used, churned.bound)) churned"
         print("\(strategy) packing, seed \(seed): \(ratios) (nodes used / volumetric bound)")
+    }
+}
+
+/// The nodes run Jobs already, so that they differ.
+@MainActor func printVariedJobs() throws {
+    for strategy in ["spread", "bin-packing", "affinity"] {
+        host.activate(try load(strategy))
+        var cluster = Cluster(nodes: 10_000, host: host)
+        for number in 0..<50_000 {
+            var pod: PodDescription = Workload.variedJobs.pod(100_000 + number)
+            pod.nodeName = "node-\(number % 10_000)"
+            cluster.add(pod)
+        }
+        let rate: Int = cluster.rate(.variedJobs, count: 5_000, most: .seconds(10))
+        print("\(padded(strategy, -12)) \(padded("\(1_000_000 / rate)", 6)) µs for a pod, with 10,000 nodes")
     }
 }
 
