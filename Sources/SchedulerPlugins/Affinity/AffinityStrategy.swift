@@ -114,6 +114,12 @@ struct AffinityStrategy: Strategy {
         input.hasOwner || input.hasGroup || application != nil || input.hasSoftRules
     }
 
+    /// True for the first pod of a Job.
+    func comparesNothing(_ input: StrategyInput) -> Bool {
+        guard application == nil, !input.isReplica, !input.hasSoftRules else { return false }
+        return input.nodes.reduce(0) { $0 | input.ownerPods($1) | input.groupPods($1) } == 0
+    }
+
     @inline(__always)
     func forEachComparedPart(
         _ node: Int, _ kept: Int32, _ input: StrategyInput,

@@ -64,9 +64,8 @@ struct BinPackingStrategy: Strategy {
     func forEachOwnPart(_ node: Int, _ input: StrategyInput, _ body: (Part) -> Void) {
         // A node could be removed if no other pod needs it.
         let pods = input.podCount(node) - input.tiedPodCount(node)
-        let effect = scarcity.effect(on: node, isEmpty: pods <= 0, input)
         if scarcity.canStrand {
-            let part = min(max(effect.stranded / Self.strandedMax, -1), 1)
+            let part = min(max(scarcity.stranded(on: node, isEmpty: pods <= 0, input) / Self.strandedMax, -1), 1)
             let points = Int64(Self.strandingPoints * (1 - part))
             body(Part("Stranding", weight: 1, raw: Int64(1000 * part * Self.strandedMax), normalized: points))
         }
@@ -78,7 +77,7 @@ struct BinPackingStrategy: Strategy {
         body(Part("NodeCost", weight: Self.nodeCost, raw: 100 - saving, normalized: saving))
         // With prices, the fit of the first pod must not decide which node is used next.
         let isPriced = pods <= 0 && priceMin != nil
-        let full = isPriced ? 0 : Int64(100 * max(1 - effect.left, 0))
+        let full = isPriced ? 0 : Int64(100 * max(1 - scarcity.left(on: node, input), 0))
         body(Part("Fullness", weight: fullness, raw: full, normalized: full))
         let left = isPriced ? 0 : input.proportion(node)
         body(Part("Shape", weight: shape, raw: left, normalized: left))

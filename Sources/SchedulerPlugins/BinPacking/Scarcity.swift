@@ -21,7 +21,23 @@ struct Scarcity {
         var isExtended: Bool { index >= StrategyInput.firstExtendedRow }
     }
 
+    /// What ``left(on:_:)`` reads of a row. A resource that does not count has the weight 0.
+    private struct Term {
+        var largest: Double = 1
+        var weight: Double = 0
+
+        @inline(always)
+        func left(_ row: Int, _ node: Int, _ input: StrategyInput) -> Double {
+            weight * min(input.amounts(row: row, node).left / largest, 1)
+        }
+    }
+
     private var rows: [Row] = []
+    /// Apart from the rows, so that the compiler knows where they are.
+    private var cpu = Term()
+    private var memory = Term()
+    private var others: [(row: Int, term: Term)] = []
+    private var hasOthers: Bool = false
     /// For the scarcer one of cpu and memory, with the worth of one unit of it.
     private var common: (sizes: CommonSizes, worth: Double)?
 
@@ -41,6 +57,7 @@ struct Scarcity {
                 let largest = input.nodes.reduce(1) { max($0, input.amounts(row: row, $1).allocatable) }
                 return Row(index: row, largest: largest, scarcity: 1, weight: 0.5)
             }
+            listTerms()
             return
         }
         let basic = max(mix.utilization(0), mix.utilization(1))
@@ -60,7 +77,23 @@ struct Scarcity {
         }
         let sum = rows.reduce(0) { $0 + $1.weight }
         for index in rows.indices { rows[index].weight /= sum }
+        canStrand = rows.last?.isExtended ?? false
         if canStrand { learnCommonSizes(mix, pods: pods) }
+        listTerms()
+    }
+
+    private mutating func listTerms() {
+        for row in rows {
+            let term = Term(largest: row.largest, weight: row.weight)
+            if row.index == 0 {
+                cpu = term
+            } else if row.index == 1 {
+                memory = term
+            } else {
+                others.append((row.index, term))
+            }
+        }
+        hasOthers = !others.isEmpty
     }
 
     private mutating func learnCommonSizes(_ mix: StrategyInput.Mix, pods: Double) {
@@ -120,7 +153,7 @@ struct Scarcity {
     }
 
     /// Whether nodes have extended resources or devices.
-    var canStrand: Bool { rows.last?.isExtended ?? false }
+    private(set) var canStrand: Bool = false
 
     /// A node's resources, from 0 to 1.
     func size(of node: Int, _ input: StrategyInput) -> Double {
@@ -134,30 +167,27 @@ struct Scarcity {
         return size
     }
 
-    /// The effects of the pod on a node.
-    struct Effect {
-        /// The resources that remain free, from 0 to 1.
-        var left = 0.0
-        /// The scarce resources that become unusable. Negative if the pod uses some that were.
-        var stranded = 0.0
+    /// The resources that remain free with the pod, from 0 to 1.
+    @inline(always)
+    func left(on node: Int, _ input: StrategyInput) -> Double {
+        let usual: Double = cpu.left(0, node, input) + memory.left(1, node, input)
+        return hasOthers ? others.reduce(usual) { $0 + $1.term.left($1.row, node, input) } : usual
     }
 
-    @inline(__always)
-    func effect(on node: Int, isEmpty: Bool, _ input: StrategyInput) -> Effect {
-        var effect = Effect()
-        for index in rows.indices {
+    /// The scarce resources that become unusable. Negative if the pod uses some that were.
+    func stranded(on node: Int, isEmpty: Bool, _ input: StrategyInput) -> Double {
+        var stranded = 0.0
+        for index in rows.indices where !rows[index].needs.isEmpty {
             let amounts = input.amounts(row: rows[index].index, node)
-            let largest = rows[index].largest
-            effect.left += rows[index].weight * min(amounts.left / largest, 1)
-            guard !rows[index].needs.isEmpty, amounts.free > 0 else { continue }
+            guard amounts.free > 0 else { continue }
             let starved = starved(rows[index], amounts, node, input)
             let units =
                 Self.worth(ofStarved: starved, rows[index], isEmpty: isEmpty)
                 + rows[index].scarcity * fragmented(rows[index], node, input)
-            effect.stranded += units / largest
+            stranded += units / rows[index].largest
         }
-        if let common { effect.stranded += common.worth * common.sizes.stranded(on: node, input) }
-        return effect
+        if let common { stranded += common.worth * common.sizes.stranded(on: node, input) }
+        return stranded
     }
 
     @inline(__always)

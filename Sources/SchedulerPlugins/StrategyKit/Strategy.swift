@@ -58,6 +58,8 @@ public protocol Strategy {
     func forEachComparedPart(
         _ node: Int, _ kept: Int32, _ input: StrategyInput,
         _ overview: Overview, _ body: (Part) -> Void)
+    /// Whether the compared parts are 0 on all nodes, so that only an explanation needs them.
+    func comparesNothing(_ input: StrategyInput) -> Bool
     /// The node that is used only if no other is feasible. Its score is 0, so all others must have a higher one.
     func avoidedNode(_ input: StrategyInput) -> Int?
     /// The weights with which the score is the sum of Kubernetes' own scores; nil if it is not.
@@ -76,6 +78,7 @@ extension Strategy {
     public mutating func prepare(_ input: StrategyInput) {}
     public func score(device: Int, on node: Int, _ input: StrategyInput) -> Int32 { 0 }
     public func avoidedNode(_ input: StrategyInput) -> Int? { nil }
+    public func comparesNothing(_ input: StrategyInput) -> Bool { false }
 
     func prepared(for input: StrategyInput) -> Self {
         var copy = self
@@ -89,8 +92,10 @@ extension Strategy {
     }
 
     public func scoreAll(_ input: StrategyInput, _ scores: UnsafeMutablePointer<Int32>) {
+        // The compiler knows that writing a note does not change these copies.
+        let (strategy, input) = (copy self, copy input)
         for node in input.nodes where input.isFeasible(node) {
-            unsafe input.notes[node] = ownScore(node, input)
+            unsafe input.notes[node] = strategy.ownScore(node, input)
         }
         unsafe completeScores(input, scores)
     }
@@ -109,10 +114,12 @@ extension Strategy {
 
     /// Writes all scores, because the last ones may contain parts that no longer apply.
     private func completeScores(_ input: StrategyInput, _ scores: UnsafeMutablePointer<Int32>) {
-        if compares(input) {
+        if compares(input), !comparesNothing(input) {
             unsafe compareAll(input, scores)
         } else {
-            unsafe scores.update(from: input.notes, count: input.nodes.count)
+            // Embedded Swift's `update(from:count:)` calls a function for each element.
+            let byteCount: Int = input.nodes.count * MemoryLayout<Int32>.stride
+            unsafe UnsafeMutableRawPointer(scores).copyMemory(from: input.notes, byteCount: byteCount)
         }
         if let avoided = avoidedNode(input) { unsafe scores[avoided] = 0 }
     }

@@ -26,7 +26,7 @@ extension StrategyInput {
     @inline(__always)
     public func amounts(row: Int, _ node: Int) -> Amounts {
         var amounts = Amounts()
-        guard row < firstDeviceRow else {
+        guard row < Self.firstExtendedRow || row < firstDeviceRow else {
             let driver = row - firstDeviceRow
             for device in devices(on: node) where self.driver(of: device) == driver {
                 amounts.allocatable += 1

@@ -163,6 +163,7 @@ extension SchedulerEngine {
         switch search(for: entry) {
         case .found(let node):
             assume(entry, on: node)
+            if entry.podClass.users == 1 { caches.release(entry.podClass) }
             return .bind(placement(of: entry))
         case .nowhere(let cache): return reject(entry, cache, now: now)
         }
@@ -243,7 +244,9 @@ extension SchedulerEngine {
         }
         let reserved = nominations.isEmpty ? [] : Array(evaluate(pod).reservedNodes)
         let (demand, requests) = caches.shared(by: pod, weights, table)
-        guard let pods = LocalPods(pod, demand, weights, table, &counters, &interPod) else { return nil }
+        guard NodeRankings.pays(for: requests, nodeCount: table.nodeCount),
+            let pods = LocalPods(pod, demand, weights, table, &counters, &interPod)
+        else { return nil }
         let mustOwn = pods.nodeCount * Self.exceptionsPart > table.nodeCount
         if mustOwn || rankings.isOwnCheaper(for: pod, exceptionCount: pods.nodeCount, nodeCount: table.nodeCount) {
             let own = rankings.ranking(requests, demand, of: pod, stride: table.stride)

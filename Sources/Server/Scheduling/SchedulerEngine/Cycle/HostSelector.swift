@@ -10,21 +10,29 @@ struct HostSelector {
     /// - Returns: nil if no node is feasible.
     mutating func selectHost(_ scores: Column<Int32>, _ feasible: Column<UInt8>, count: Int) -> Int? {
         precondition(count <= scores.count && count <= feasible.count)
-        var (highest, equals) = (Int32.min, 0)
+        // The indices are within bounds, as checked above. The loops have no branches, so that they are vectorized.
+        let (scores, feasible) = unsafe (scores.base, feasible.base)
+        var highest: Int32 = .min
         for node in 0..<count {
-            // The indices are within bounds, as checked above.
-            let (score, isFeasible) = unsafe (scores.unchecked(node), feasible.unchecked(node) != 0)
-            guard isFeasible, score >= highest else { continue }
-            equals = score == highest ? equals + 1 : 1
-            highest = score
+            let score: Int32 = unsafe scores[node]
+            highest = max(highest, unsafe feasible[node] == 0 ? .min : score)
         }
+        func best(in nodes: Range<Int>) -> Int {
+            var sum: Int32 = 0
+            for node in nodes { sum &+= unsafe (feasible[node] == 0 ? 0 : 1) & (scores[node] == highest ? 1 : 0) }
+            return Int(sum)
+        }
+        let equals: Int = best(in: 0..<count)
         guard equals > 0 else { return nil }
-        var skip = index(among: equals)
-        for node in 0..<count where feasible[node] != 0 && scores[node] == highest {
-            if skip == 0 { return node }
-            skip -= 1
+        var skip: Int = index(among: equals)
+        var nodes: Range<Int> = 0..<count
+        while nodes.count > 1 {
+            let middle: Int = nodes.lowerBound + nodes.count / 2
+            let before: Int = best(in: nodes.lowerBound..<middle)
+            nodes = skip < before ? nodes.lowerBound..<middle : middle..<nodes.upperBound
+            if skip >= before { skip -= before }
         }
-        return nil
+        return nodes.lowerBound
     }
 
     /// Selects one of `count` equals.

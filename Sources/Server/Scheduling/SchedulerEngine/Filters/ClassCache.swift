@@ -60,7 +60,8 @@ final class ClassCache {
 
     /// Drops all results, and with them what it has kept of the class's description.
     func clear() {
-        (demand, requests, position, strategyScores, rejection) = (nil, nil, nil, nil, nil)
+        (demand, requests, position, rejection) = (nil, nil, nil, nil)
+        strategyScores?.invalidate()
         (domainFilters, finalCodes, interPodStamp, reserved, unreserved) = (nil, nil, nil, ReservedNodes(), nil)
         devices = nil
     }
@@ -95,22 +96,25 @@ final class ClassCache {
     }
 
     private func evaluateAll(_ demand: DemandCache, _ requests: RequestCache, _ table: borrowing NodeTable) {
-        for node in 0..<table.slotCount {
-            codes[node] = Self.merged(demand.statuses[node], requests.codes[node])
-        }
-        (strategyScores, interPodStamp) = (nil, nil)
+        let count: Int = table.slotCount
+        precondition(count <= codes.count && count <= demand.statuses.count && count <= requests.codes.count)
+        let (merged, one, other) = unsafe (codes.mutableBase, demand.statuses.base, requests.codes.base)
+        // The indices are within bounds, as checked above.
+        for node in 0..<count { unsafe merged[node] = Self.merged(one[node], other[node]) }
+        strategyScores?.invalidate()
+        interPodStamp = nil
         adopt(codes, table)
         position = table.changes.position
     }
 
     /// The filter that runs first decides.
-    private static func merged(_ one: UInt8, _ other: UInt8) -> UInt8 {
-        if one == FilterStatus.feasible.rawValue || other == FilterStatus.feasible.rawValue { return one | other }
-        return order(one) <= order(other) ? one : other
-    }
+    @inline(__always)
+    private static func merged(_ one: UInt8, _ other: UInt8) -> UInt8 { order(one) <= order(other) ? one : other }
 
+    /// A feasible node comes last.
+    @inline(__always)
     private static func order(_ code: UInt8) -> UInt8 {
-        code < RequestCache.shortageMin ? code : FilterStatus.resources.rawValue
+        (code < RequestCache.shortageMin ? code : FilterStatus.resources.rawValue) &- 1
     }
 
     /// Applies the filters of domains, and then that of devices.
@@ -139,6 +143,16 @@ final class ClassCache {
         let (feasible, count) = (feasible, table.slotCount)
         precondition(count <= codes.count && count <= feasible.count)
         (counts, reserved, unreserved) = (nil, ReservedNodes(), nil)
+        guard strategyScores?.isValid == true else {
+            let (flags, codes) = unsafe (feasible.mutableBase, codes.base)
+            var sum: UInt32 = 0
+            for node in 0..<count {
+                let flag: UInt8 = unsafe codes[node] == FilterStatus.feasible.rawValue ? 1 : 0
+                unsafe flags[node] = flag
+                sum &+= UInt32(flag)
+            }
+            return feasibleCount = Int(sum)
+        }
         for node in 0..<count {
             // The indices are within bounds, as checked above.
             let isFeasible = unsafe codes.unchecked(node) == FilterStatus.feasible.rawValue
@@ -288,6 +302,16 @@ final class StrategyScores {
         dirty = NodeSet(count: count)
     }
 
+    fileprivate var isValid: Bool { basis != nil }
+
+    /// Makes it as new, so that a strategy finds nothing of another class in it.
+    fileprivate func invalidate() {
+        basis = nil
+        dirty.removeAll()
+        scores.fill(with: 0)
+        notes.fill(with: 0)
+    }
+
     /// Returns the nodes that must be scored again; nil for all.
     func outdatedNodes(_ basis: Basis, _ changes: DeviceChanges) -> [UInt32]? {
         guard basis == self.basis, let changed = changes.nodes(since: devices) else { return nil }
@@ -312,6 +336,8 @@ struct ClassCaches {
     private var demands = DemandCaches()
     private var requests = RequestCaches()
     private var uses: UInt64 = 0
+    /// The cache that the next new class gets.
+    private var released: ClassCache?
 
     /// Returns the cache of a class, after updating it.
     mutating func current(
@@ -332,8 +358,19 @@ struct ClassCaches {
         (demands.current(for: pod, table), requests.current(for: pod, weights, table))
     }
 
+    /// Takes the cache from a class that has no further pods. Pods that are all different then use the same memory.
+    mutating func release(_ pod: PodClass) {
+        guard let cache = pod.cache.take() else { return }
+        cache.owner = nil
+        released = cache
+    }
+
     private mutating func find(_ pod: PodClass, _ table: borrowing NodeTable) -> ClassCache {
         if let cache = pod.cache, cache.fits(table) { return cache }
+        if let cache = released.take(), cache.fits(table) {
+            cache.assign(to: pod)
+            return cache
+        }
         if caches.contains(where: { !$0.fits(table) }) { caches.removeAll { !$0.fits(table) } }
         let cache: ClassCache
         // Reading the owners is slow, and an unused cache soon is the least recently used one.

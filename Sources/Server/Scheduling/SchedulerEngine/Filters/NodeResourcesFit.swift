@@ -15,6 +15,43 @@ extension NodeTable {
             }
     }
 
+    /// Writes for each node a number that is 0 if it has the capacity, and is otherwise equal for nodes with the same
+    /// ``shortages(_:for:)``. It has a bit for each requested resource, and the highest for a shortage that is for good.
+    /// Not valid for ``NodeLoads/exceptions``.
+    ///
+    /// - Returns: false, without writing, for a pod with unusual requests.
+    func writeShortageMasks(for pod: PodClass, to masks: Column<UInt8>) -> Bool {
+        let requests: ResourceAmounts = pod.key.requests.exact
+        var rows: [(row: Int, request: Int64)] = []
+        forEachRow(of: requests) { if $1 > 0 { rows.append(($0, $1)) } }
+        guard rows.count < UInt8.bitWidth, rows.allSatisfy({ $0.request < NodeLoads.comparedMax }),
+            pod.delegatedResources.isEmpty, requests.extended.allSatisfy({ row(of: $0.name) != nil })
+        else { return false }
+        precondition(stride <= masks.count && stride.isMultiple(of: Self.blockCount))
+        // Narrowing to bytes costs more than comparing, so it is done once for all rows. The stride is a multiple of
+        // the block, and all columns have the stride.
+        for start in Swift.stride(from: 0, to: slotCount, by: Self.blockCount) {
+            var wide = InlineArray<64, UInt64>(repeating: 0)
+            for bit in rows.indices {
+                let (row, request) = rows[bit]
+                let forGood: UInt64 = row == Self.podsRow ? 0 : 0x80
+                let first: Int = row * stride + start
+                let (offered, used) = unsafe (allocatable.base + first, requested.base + first)
+                for node in wide.indices {
+                    let left: Int64 = unsafe offered[node] &- request
+                    let isShort: UInt64 = unsafe UInt64(bitPattern: left &- used[node]) &>> 63
+                    wide[node] |=
+                        isShort &<< UInt64(truncatingIfNeeded: bit) | UInt64(bitPattern: left) &>> 56 & forGood
+                }
+            }
+            let narrow = unsafe masks.mutableBase + start
+            for node in wide.indices { unsafe narrow[node] = UInt8(truncatingIfNeeded: wide[node]) }
+        }
+        return true
+    }
+
+    private static var blockCount: Int { 64 }
+
     /// Whether the filter of devices decides about a resource.
     private func isDelegated(_ resource: String, _ node: Int, _ pod: PodClass) -> Bool {
         !pod.delegatedResources.isEmpty && pod.delegatedResources.contains(resource)

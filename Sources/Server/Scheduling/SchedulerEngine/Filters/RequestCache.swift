@@ -20,8 +20,8 @@ struct RequestKey: Hashable {
     }
 }
 
-/// Results of the filters of pods on nodes, and of the scores of resources, for pods with equal requests. Only nodes
-/// that changed are evaluated again.
+/// Results of the filters of pods on nodes, and of the scores of resources, for pods with equal requests. A few
+/// changed nodes are evaluated one by one. Otherwise one pass over all nodes is faster.
 final class RequestCache {
     /// Why a node has too little for a pod.
     struct Shortage: Hashable {
@@ -40,33 +40,90 @@ final class RequestCache {
 
     /// ``FilterStatus``, or a shortage, for each node.
     let codes: Column<UInt8>
-    /// The sum of the scores that depend only on the node's resources.
-    let scores: Column<Int32>
     private(set) var shortages: [Shortage] = []
     private var codeOfShortage: [Shortage: UInt8] = [:]
 
     let key: RequestKey
-    private let shape: Int
+    /// The number of decisions in a row that have found few changes since the one before.
+    private(set) var repetitions: Int = 0
+    private let loads: NodeLoads
     private var position: UInt64?
+    /// Nil until somebody reads them, which most strategies do not.
+    private var scored: (scores: Column<Int32>, position: UInt64)?
 
-    fileprivate init(_ key: RequestKey, _ table: borrowing NodeTable) {
+    fileprivate init(_ key: RequestKey, _ loads: NodeLoads, _ table: borrowing NodeTable) {
         self.key = key
-        shape = table.shape
+        self.loads = loads
         codes = Column(count: table.stride)
-        scores = Column(count: table.stride)
     }
 
-    fileprivate func fits(_ table: borrowing NodeTable) -> Bool { shape == table.shape }
+    fileprivate func fits(_ table: borrowing NodeTable) -> Bool { loads.fits(table) }
+
+    /// Returns the sum of the scores that depend only on the node's resources.
+    func scores(_ table: borrowing NodeTable) -> Column<Int32> {
+        let scores: Column<Int32> = scored?.scores ?? Column(count: table.stride)
+        func score(_ node: Int, _ table: borrowing NodeTable) {
+            scores[node] = table.resourceScore(node, key.requests, key.weights)
+        }
+        let changes: Range<UInt64>? = scored.flatMap { [log = table.changes] in log.positions(since: $0.position) }
+        scored = (scores, table.changes.position)
+        if !Self.areFew(changes, table), current(table).writeScores(key.requests, key.weights, to: scores, table) {
+            return scores
+        }
+        if let changes {
+            for number in changes { score(table.changes[number], table) }
+        } else {
+            for node in 0..<table.slotCount { score(node, table) }
+        }
+        return scores
+    }
 
     fileprivate func synchronize(_ pod: PodClass, _ table: borrowing NodeTable) {
         // Who else uses a claim does not depend on the node.
         if !key.volumes.exclusiveClaims.isEmpty { position = nil }
-        if let position, let changes = table.changes.positions(since: position) {
+        let changes: Range<UInt64>? = position.flatMap { [log = table.changes] in log.positions(since: $0) }
+        position = table.changes.position
+        guard changes?.isEmpty != true else { return }
+        let areFew: Bool = Self.areFew(changes, table)
+        repetitions = areFew ? repetitions + 1 : 0
+        if !areFew, evaluateInOnePass(pod, table) { return }
+        if let changes {
             for number in changes { evaluate(table.changes[number], pod, table) }
         } else {
             for node in 0..<table.slotCount { evaluate(node, pod, table) }
         }
-        position = table.changes.position
+    }
+
+    /// A pass evaluates about 64 nodes in the time that one takes alone.
+    private static func areFew(_ changes: Range<UInt64>?, _ table: borrowing NodeTable) -> Bool {
+        guard let changes else { return false }
+        return changes.count <= 8 + table.slotCount / 64
+    }
+
+    private func current(_ table: borrowing NodeTable) -> NodeLoads {
+        loads.synchronize(with: table)
+        return loads
+    }
+
+    /// Returns false for a pod that needs other filters than that of resources.
+    private func evaluateInOnePass(_ pod: PodClass, _ table: borrowing NodeTable) -> Bool {
+        guard key.hostPorts.isEmpty, !key.volumes.concernNodesPods, !key.unusedFilters.contains(.nodeResourcesFit),
+            table.writeShortageMasks(for: pod, to: codes)
+        else { return false }
+        let exceptions: Set<Int> = current(table).exceptions
+        for node in exceptions { codes[node] = 0 }
+        let codeOfMask = Column<UInt8>(count: 256)
+        for node in 0..<table.slotCount {
+            // The codes have the table's stride, and a mask is less than 256.
+            let mask = unsafe Int(codes.unchecked(node))
+            guard mask != 0 else { continue }
+            if unsafe codeOfMask.unchecked(mask) == 0 {
+                codeOfMask[mask] = code(of: table.shortages(NodeTrial(node), for: pod))
+            }
+            codes[node] = unsafe codeOfMask.unchecked(mask)
+        }
+        for node in exceptions { evaluate(node, pod, table) }
+        return true
     }
 
     private func evaluate(_ node: Int, _ pod: PodClass, _ table: borrowing NodeTable) {
@@ -77,7 +134,6 @@ final class RequestCache {
         let trial = NodeTrial(node)
         let status = table.status(trial, for: pod)
         codes[node] = status == .resources ? code(of: table.shortages(trial, for: pod)) : status.rawValue
-        scores[node] = table.resourceScore(node, key.requests, key.weights)
     }
 
     private func code(of resources: [NodeTable.InsufficientResource]) -> UInt8 {
@@ -101,6 +157,7 @@ struct RequestCaches {
     private static let cachesMax: Int = 512
 
     private var byKey: BoundedCache<RequestKey, RequestCache> = BoundedCache(bytesMax: 32 << 20)
+    private var loads: NodeLoads?
 
     /// Returns the cache of a class's requests, after updating it.
     mutating func current(
@@ -122,8 +179,15 @@ struct RequestCaches {
     }
 
     private mutating func make(_ key: RequestKey, _ table: borrowing NodeTable) -> RequestCache {
-        let cache = RequestCache(key, table)
+        let loads: NodeLoads = if let loads, loads.fits(table) { loads } else { NodeLoads(table) }
+        self.loads = loads
+        let cache = RequestCache(key, loads, table)
         byKey.insert(cache, for: key, bytes: key.byteCount, countMax: Self.cachesMax)
         return cache
     }
+}
+
+extension PodVolumes {
+    /// Whether a filter compares them with those of a node's pods.
+    fileprivate var concernNodesPods: Bool { !disks.isEmpty || !exclusiveClaims.isEmpty || !attached.isEmpty }
 }

@@ -43,7 +43,7 @@ struct KubernetesScores {
         _ pod: PodClass, _ cache: ClassCache, _ weights: ScoreWeights, _ table: borrowing NodeTable,
         _ counters: inout PodCounters, _ index: inout InterPodIndex
     ) -> Column<Int32>? {
-        guard let own = cache.requests?.scores else { return nil }
+        guard let own = cache.requests?.scores(table) else { return nil }
         let compared = compared(pod, cache, weights, table, &counters, &index)
         let images = weights.imageLocality > 0 ? ImageScores(pod, table) : nil
         if compared.isEmpty, images == nil { return own }

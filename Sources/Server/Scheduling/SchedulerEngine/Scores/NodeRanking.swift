@@ -91,16 +91,17 @@ final class NodeRanking {
         let isKnown =
             self.zones?.topology === zones && self.zones?.version == zones.version && sources == self.sources
         let start = position
+        let scores: Column<Int32> = requests.scores(table)
         (self.zones, self.sources, position) = ((zones, zones.version), sources, nil)
         if isKnown, let start, let changes = table.changes.positions(since: start) {
             for number in changes {
-                guard move(table.changes[number], zones, own) else { return false }
+                guard move(table.changes[number], zones, own, scores) else { return false }
             }
         } else {
             (cells, cellByKey) = ([], [:])
             cellOfNode.fill(with: 0)
             for node in 0..<table.slotCount {
-                guard move(node, zones, own) else { return false }
+                guard move(node, zones, own, scores) else { return false }
             }
         }
         position = table.changes.position
@@ -108,7 +109,7 @@ final class NodeRanking {
     }
 
     /// Moves a node to the cell where it belongs now.
-    private func move(_ node: Int, _ zones: Topology, _ own: LocalPods?) -> Bool {
+    private func move(_ node: Int, _ zones: Topology, _ own: LocalPods?, _ scores: Column<Int32>) -> Bool {
         guard demand.statuses[node] == FilterStatus.feasible.rawValue,
             requests.codes[node] == FilterStatus.feasible.rawValue,
             !(own?.excludes(node) ?? false)
@@ -121,7 +122,7 @@ final class NodeRanking {
         key.preference = demand.preferences?[node] ?? 0
         key.avoidedTaints = demand.avoidedTaints?[node] ?? 0
         if let own { (key.pods, key.affinity) = (own.groupPods(on: node), own.affinity(on: node)) }
-        return move(node, to: key, requests.scores[node] &+ (own?.imageScore(on: node) ?? 0))
+        return move(node, to: key, scores[node] &+ (own?.imageScore(on: node) ?? 0))
     }
 
     private func move(_ node: Int, to key: Key, _ score: Int32) -> Bool {
@@ -290,6 +291,12 @@ struct NodeRankings {
         let before = streak.flatMap { $0.podClass == id ? $0.exceptionCount : nil } ?? 0
         streak = (id, before + exceptionCount)
         return before > 2 * nodeCount
+    }
+
+    /// Whether pods with these requests follow each other closely enough for a ranking. Making one takes as long as a
+    /// few decisions without it, and in a small cluster next to nothing.
+    static func pays(for requests: RequestCache, nodeCount: Int) -> Bool {
+        requests.repetitions >= min(nodeCount / 256, 8)
     }
 
     mutating func endStreak() { streak = nil }

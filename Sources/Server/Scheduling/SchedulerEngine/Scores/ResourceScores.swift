@@ -47,7 +47,7 @@ extension NodeTable {
         return 50 + (50 + difference) / 2
     }
 
-    private func balance(_ node: Int, _ cpu: Int64, _ memory: Int64) -> Int32 {
+    func balance(_ node: Int, _ cpu: Int64, _ memory: Int64) -> Int32 {
         func fraction(_ row: Int, _ own: Int64) -> Double? {
             let capacity = allocatable[row * stride + node]
             guard capacity > 0 else { return nil }
