@@ -45,6 +45,15 @@ let leanTests: [SwiftSetting] =
 /// Links the programs and the tests, which every build does, in half the time.
 let quickLink: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(platforms: [.linux], configuration: .debug))]
 
+/// See CPortability/mutex.c. It depends on how this version of Swift locks, and later ones do not need it.
+#if compiler(<6.4)
+    let contendedMutex: [String] = ["9_lockSlowyys6UInt32VF", "12_tryLockSlowSbyF", "11_unlockSlowyyF"].flatMap {
+        ["-Xlinker", "--wrap=$s15Synchronization12_MutexHandleV\($0)"]
+    }
+#else
+    let contendedMutex: [String] = []
+#endif
+
 /// A release of an installed program has Swift's library in it, which also makes calls into it faster, and exports
 /// none of its functions. `packaging/release.sh` does the same with the C libraries.
 let standalone: [LinkerSetting] = [
@@ -54,7 +63,7 @@ let standalone: [LinkerSetting] = [
             "-Xlinker", "--no-export-dynamic",
             // See CPortability/string_comparison.c.
             "-Xlinker", "--wrap=_swift_stdlib_getNormData",
-        ], .when(configuration: .release))
+        ] + contendedMutex, .when(configuration: .release))
 ]
 
 // MARK: Kinds of targets
