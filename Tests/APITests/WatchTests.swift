@@ -167,6 +167,26 @@ struct WatchTests {
         #expect(try await told(watch, 1) == ["deleted m"])
     }
 
+    @Test("with label selectors get their own objects, however many labels and keys are watched")
+    func manySelectors() async throws {
+        let world = try await World()
+        var options = WatchOptions(resourceVersion: try version(await world.configMap("start")))
+        var watches: [any WatchStream] = []
+        for number in 0..<40 {
+            options.selection.labels = number % 2 == 0 ? "app=spark,driver in (d\(number))" : "app=spark,k\(number)=v"
+            watches.append(try await client(world).watch(address(number % 3 == 0 ? nil : "a"), options))
+        }
+        for number in 0..<40 {
+            let own = number % 2 == 0 ? #""driver":"d\#(number)""# : #""k\#(number)":"v""#
+            try await world.configMap("other\(number)", labels: "{\(own)}")
+            try await world.configMap("m\(number)", labels: #"{"app":"spark",\#(own)}"#)
+            try await world.must(.merge("\(maps)/m\(number)", #"{"metadata":{"labels":null}}"#))
+        }
+        for (number, watch) in watches.enumerated() {
+            #expect(try await told(watch, 2) == ["added m\(number)", "deleted m\(number)"])
+        }
+    }
+
     @Test("tell every change once and in order, however many there are")
     func everyChangeOnce() async throws {
         let world = try await World()

@@ -22,6 +22,15 @@ public struct Selection: Sendable {
     private let fieldNames: [String]
     private let servedType: MessageType
 
+    /// Labels that the stored bytes of each selected object have. A webhook may change those of a custom object.
+    var requiredLabels: [(key: String, value: String)] {
+        guard kind == nil else { return [] }
+        return labels.requirements.filter {
+            [.equals, .doubleEquals, .isIn].contains($0.operator) && $0.values.count == 1
+        }
+        .map { ($0.key, $0.values[0]) }
+    }
+
     /// A watch keeps a few hundred bytes for each.
     private static let labelRequirementsMax: Int = 10_000
 

@@ -20,7 +20,7 @@ final class ChangeIndex: Sendable {
         init?(_ interest: SessionIndex.Interest, of type: MessageType) {
             self.type = type
             switch interest {
-            case .all, .namespace: return nil
+            case .all, .namespace, .label: return nil
             case .name(let name, _):
                 nodePath = nil
                 hash = name.hashValue

@@ -23,6 +23,7 @@ public final class WatchSession: Sendable {
     /// The source of its changes: ``WatchHub/Subject/id``.
     let subject: ObjectIdentifier
     let interest: SessionIndex.Interest
+    var requiredLabels: [(key: String, value: String)] { selection.requiredLabels }
     let isInProcess: Bool
     private let kind: CustomKind?
     /// Converts items with a webhook; nil if none is needed.
