@@ -39,6 +39,7 @@ struct HTTPAdapter: RequestHandler {
             body: { [body = request.body] () async throws(APIError) in try await Self.collect(body) })
         asked.upload = Self.upload(request.body)
         asked.stream = { ClientStream(request) }
+        asked.concurrentWrites = request.concurrentWrites
         asked.remoteAddress = request.connection.remoteAddress
         asked.connection = known.share
         let response = await server.respond(to: asked)

@@ -16,6 +16,8 @@ public struct APIRequest: Sendable {
     public var credentials: Credentials
     /// The client's address and port, `127.0.0.1:50000` or `[::1]:50000`; empty if they are not known.
     public var remoteAddress = ""
+    /// The number of writes that its connection has in flight, if it is one itself.
+    public var concurrentWrites: Int = 0
     /// Nil if the request has no socket.
     package var connection: ConnectionShare?
     /// What follows the head, for requests that are passed on to another server; nil if nothing does.

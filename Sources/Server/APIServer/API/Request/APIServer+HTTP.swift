@@ -16,6 +16,7 @@ extension RequestContext {
         queryText = request.query
         auditID = request.headers.values("audit-id").first.flatMap { $0.isEmpty ? nil : $0 }
         isPatient = sender == nil
+        isCrowded = request.concurrentWrites >= LongRequests.concurrentWritesMin
         waitsForMemory = sender != nil
     }
 }

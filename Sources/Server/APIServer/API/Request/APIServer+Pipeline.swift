@@ -34,7 +34,8 @@ extension APIServer {
                 case .other(let respond): return try await respond(&request)
                 case .operation(var operation, let handler, let encode):
                     let record: AuditRecord? = request.attach(to: &operation)
-                    return try await onSuitableThread(operation) { [self] (operation) async throws(APIError) in
+                    return try await onSuitableThread(operation, isCrowded: request.isCrowded) {
+                        [self] (operation) async throws(APIError) in
                         try await encode(execute(operation, by: handler, record), operation)  // 4xx, 5xx
                     }
                 }
@@ -56,10 +57,14 @@ extension APIServer {
     }
 
     private func onSuitableThread<Answer: Sendable>(
-        _ operation: Operation, _ work: @escaping @Sendable (Operation) async throws(APIError) -> Answer
+        _ operation: Operation, isCrowded: Bool,
+        _ work: @escaping @Sendable (Operation) async throws(APIError) -> Answer
     ) async throws(APIError) -> Answer {
         // A component has no connection whose thread it could keep from others.
-        guard operation.channel == .component ? registry.mayWait(operation) : registry.mayTakeLong(operation) else {
+        guard
+            isCrowded
+                || (operation.channel == .component ? registry.mayWait(operation) : registry.mayTakeLong(operation))
+        else {
             return try await work(operation)
         }
         return try await longRequests.run(for: operation.caller, holding: operation.slot) { () async throws(APIError) in

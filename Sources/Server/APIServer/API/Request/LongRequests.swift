@@ -30,6 +30,8 @@ public struct LongRequests: Sendable {
     /// The size of an object or body from which on its processing may take long. A change of threads costs as much as
     /// reading 1 KB.
     static let bytesMin = 32 * 1024
+    /// From this number of writes on one connection, they use these threads too. client-go opens only one connection.
+    static let concurrentWritesMin: Int = 4
 
     /// Executes `work` on the threads for long requests, and returns to the caller's thread.
     ///

@@ -29,6 +29,8 @@ struct RequestContext: Sendable {
     var isPrepared: Bool = false
     /// Whether it only opens a call of the bulk service, whose operations are queued, authorized and logged one by one.
     var opensCall: Bool = false
+    /// Whether its connection has so many writes in flight that one thread should not execute them all.
+    var isCrowded: Bool = false
     var batch: AtomicBatch?
     /// Nil if metrics do not count it.
     var arrival: Metrics.RequestStart?

@@ -32,6 +32,8 @@ final class HTTP2Connection: ProtocolDriver {
     private var ready: [(Int32, Stream)] = []
     /// Running handlers, including those of streams that the client reset.
     private var runningCount = 0
+    /// The streams of the running requests that are not GET.
+    private var runningWrites: Set<Int32> = []
     private var requestCount = 0
     /// The earliest time limit of a request.
     private var earliestDeadline: NIODeadline?
@@ -146,10 +148,14 @@ final class HTTP2Connection: ProtocolDriver {
         guard stream.headerBytes <= scope.limits.headerBytesMax else {
             return refuseHead(exchange)
         }
-        let request = HTTPRequest(
+        var request = HTTPRequest(
             method: HTTPMethod(stream.method), target: stream.target, headers: stream.headers,
             body: stream.incoming.map { RequestBody(incoming: $0) } ?? .empty,
             connection: host.info)
+        if request.method != .get {
+            runningWrites.insert(id)
+            request.concurrentWrites = runningWrites.count
+        }
         exchange.start(request, handler: scope.handler)
         updateDeadline(of: stream)
     }
@@ -291,6 +297,7 @@ extension HTTP2Connection: Exchange.Owner {
 
     func taskEnded(of exchange: Exchange) {
         runningCount -= 1
+        if !runningWrites.isEmpty { runningWrites.remove(exchange.streamID) }
     }
 }
 

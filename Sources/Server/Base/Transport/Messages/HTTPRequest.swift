@@ -12,6 +12,8 @@ public struct HTTPRequest: Sendable {
     public var connection: ConnectionInfo
     /// Set if the client asks to continue with another protocol on this connection.
     public var upgrade: ProtocolUpgrade?
+    /// The number of writes that its connection has in flight, if it is one itself. HTTP/1.1 reports 0.
+    public var concurrentWrites: Int = 0
 
     public init(
         method: HTTPMethod, target: String, headers: HTTPHeaders = [:],
