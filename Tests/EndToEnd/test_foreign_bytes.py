@@ -129,6 +129,8 @@ def test_an_encrypted_value_names_its_provider_and_key(cluster):
     provider = value.split(b":")[2].decode()
     assert f'encrypted with key "one" of {provider}' in run("martlet-wire", "inspect", stdin=value)
     assert f'encrypted with key "one" of {provider}' in run("martlet-wire", "decode", stdin=value, status=65)
+    others = etcdctl(cluster, "/registry/namespaces/default")
+    assert "name: default" in run("martlet-wire", "decode", stdin=value + others, status=65)
     sealed = b"k8s:enc:kms:v2:vault:" + field(1, b"\x00\n\xff") + field(2, "key-7") + b"\n"
     assert 'key "key-7" of the kms provider "vault"' in run("martlet-wire", "inspect", stdin=sealed)
 
@@ -140,6 +142,8 @@ def test_lists_and_watches_are_decoded(cluster):
     stream = cluster.until(lambda: protobuf(cluster, f"{DEFAULT}/pods?{query}"))
     assert content(decoded(stream)) == content(pods[-1:])
     assert run("martlet-wire", "inspect", stdin=stream).startswith("ADDED\nv1 Pod\n")
+    interrupted = run("martlet-wire", "decode", stdin=stream + stream[:40], status=65)
+    assert "name: odd" in interrupted and "the watch ends within an event" in interrupted
 
 
 def test_the_tools_read_every_pod(cluster):

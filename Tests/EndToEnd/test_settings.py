@@ -10,7 +10,7 @@ import pytest
 from kubectl import KUBECTLS, Kubectl
 from members import ask, connect, free_ports
 from plane import BIN, ControlPlane, make_key_and_certificate
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 
 def serve(*flags):
@@ -143,3 +143,23 @@ def test_a_repeated_setting_is_a_warning_and_a_finding(tmp_path):
     done = subprocess.run([BIN / "martlet", "doctor", "--kubeconfig", plane.kubeconfig, "--json"], capture_output=True)
     findings = [(one["check"], one["status"], one["message"]) for one in json.loads(done.stdout)["findings"]]
     assert ("settings", "problem", warning) in findings
+
+
+def test_doctor_finds_an_encryption_file_that_does_not_encrypt(tmp_path):
+    def problems():
+        done = subprocess.run([BIN / "martlet", "doctor", "--kubeconfig", plane.kubeconfig, "--json"], capture_output=True)
+        findings = json.loads(done.stdout)["findings"]
+        return [one["message"] for one in findings if (one["check"], one["status"]) == ("settings", "problem")]
+
+    def write(*lines):
+        header = "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n"
+        file.write_text(header + "- providers: [identity: {}]\n  resources:\n  - secrets\n" + "\n".join(lines))
+
+    file, flag = tmp_path / "keys.yaml", "--encryption-provider-config"
+    write("    configmaps", "  - ponds.example.com", "  - '*.apps'")
+    plane = ControlPlane(tmp_path, flag, file, f"{flag}-automatic-reload=true").start()
+    assert problems() == [f'{file}: line 6: there is no resource "secrets configmaps", so this entry encrypts nothing']
+    write("  resources: [configmaps]")
+    eventually(lambda: any("the change is not in use: line 7: duplicate key" in one for one in problems()))
+    write("  - configmaps")
+    eventually(lambda: problems() == [])

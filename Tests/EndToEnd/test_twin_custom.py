@@ -3,6 +3,7 @@
 MARTLET_TWIN_SEED selects other CRDs, and MARTLET_TWIN_CRDS their number."""
 
 import copy
+import itertools
 import json
 import os
 import random
@@ -262,3 +263,30 @@ def test_an_update_is_valid_exactly_if_its_create_is(sequences):
             stored = updated.body if updated.status == 200 else stored
             verdicts.add(updated.status)
     assert verdicts == {200, 422}
+
+
+@pytest.mark.parametrize("is_nullable", [False, True])
+def test_an_applied_null_replaces_what_its_manager_has_applied(sequences, is_nullable):
+    text, group = {"type": "string"}, f"nulls-{is_nullable}.example.com".lower()
+    item = {"type": "object", "required": ["name"], "properties": {"name": text}}
+    keys = {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}
+    shapes = {
+        "object": (item, {"name": "a"}),
+        "map": ({"type": "object", "additionalProperties": text}, {"a": "b"}),
+        "atomic": ({"type": "array", "items": text}, ["a"]),
+        "set": ({"type": "array", "items": text, "x-kubernetes-list-type": "set"}, ["a"]),
+        "keyed": ({"type": "array", "items": item, **keys}, [{"name": "a"}]),
+    }
+    fields = {name: {**schema, "nullable": is_nullable} for name, (schema, _) in shapes.items()}
+    root = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"other": text, **fields}}}}
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": root}}
+    spec = {"group": group, "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"}, "versions": [version]}
+    twins, things = sequences[0].twins, f"/apis/{group}/v1/things"
+    twins.send(Request("POST", DEFINITIONS, {"metadata": {"name": f"things.{group}"}, "spec": spec}))
+    eventually(lambda: all(response.status == 200 for response in twins.send(Request("GET", things))))
+    for (name, (_, value)), others in itertools.product(shapes.items(), [{}, {"other": "x"}]):
+        metadata = {"name": f"{name}-{len(others)}"}
+        for applied in value, None:
+            body = {"apiVersion": f"{group}/v1", "kind": "Thing", "metadata": metadata, "spec": {name: applied} | others}
+            theirs, ours = twins.send(Request("PATCH", f"{things}/{metadata['name']}?fieldManager=m", body, APPLY))
+            assert (ours.status, ours.body.get("spec")) == (theirs.status, theirs.body.get("spec")), body

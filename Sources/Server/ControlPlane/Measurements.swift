@@ -4,7 +4,6 @@ import Monitoring
 import Posix
 import Scheduler
 import Synchronization
-import Wire
 
 /// The metrics of the process, for /metrics.
 final class Measurements: Sendable {
@@ -33,7 +32,7 @@ final class Measurements: Sendable {
         MetricFamily(
             "martlet_settings_ignored", .gauge, "Parts of configuration files that have no effect.",
             FileWarnings.shared.all.map {
-                .init([("file", $0.file), ("problem", $0.problem.description)], .integer(1))
+                .init([("file", $0.file), ("problem", $0.problem)], .integer(1))
             })
     }
 }

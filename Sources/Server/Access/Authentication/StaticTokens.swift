@@ -61,6 +61,9 @@ public struct StaticTokens: Sendable {
             if record.columns[0].isEmpty {
                 ignored.append((record.line, "the token is empty, so the line is not used"))
             }
+            if (record.columns.prefix(3) + groups).contains(where: { $0.hasPrefix(" ") || $0.hasSuffix(" ") }) {
+                ignored.append((record.line, "a space at the edge of a column counts as a part of its value"))
+            }
             if user(of: record.columns[0]) != nil {
                 ignored.append((record.line, "an earlier line has the same token, and is not used"))
             }

@@ -3,6 +3,7 @@
 // these functions instead, which let any running thread take a free lock.
 //
 // The uncontended paths stay Swift's: they exchange 0 for the thread's ID, and the ID for 0.
+#define _GNU_SOURCE
 #include <linux/futex.h>
 #include <stdatomic.h>
 #include <stdbool.h>

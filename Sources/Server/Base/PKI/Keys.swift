@@ -60,6 +60,10 @@ public struct PrivateKey: Sendable {
             throw .unsupported("the key is encrypted: remove its passphrase with `openssl pkey`")
         }
         unsafe handle = try KeyHandle(owning: raw)
+        // OpenSSL's TLS rejects a certificate with a shorter one.
+        guard unsafe kind != .rsa || EVP_PKEY_get_bits(raw) >= 2_048 else {
+            throw .unsupported("an RSA key needs at least 2048 bits")
+        }
     }
 
     public var kind: KeyKind { handle.kind }

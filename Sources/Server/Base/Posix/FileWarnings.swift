@@ -7,7 +7,7 @@ package import Wire
 package final class FileWarnings: Sendable {
     package struct Warning: Equatable, Sendable {
         package let file: String
-        package let problem: ConfigurationFile.Problem
+        package let problem: String
 
         package var text: String { "\(file): \(problem)" }
     }
@@ -15,9 +15,26 @@ package final class FileWarnings: Sendable {
     package static let shared: FileWarnings = FileWarnings()
     private static let countMaxPerFile: Int = 20
 
-    private let state: Mutex<(current: [Warning], reported: TextSet)> = Mutex(([], []))
+    private struct State {
+        var current: [Warning] = []
+        /// Why the newest content of a file is not in use, by the file.
+        var rejections: [String: String] = [:]
+        var reported: TextSet = []
+    }
 
-    package var all: [Warning] { state.withLock { $0.current } }
+    private let state: Mutex<State> = Mutex(State())
+
+    package var all: [Warning] {
+        state.withLock { $0.current + $0.rejections.map(Warning.init).sorted { $0.file < $1.file } }
+    }
+
+    /// Records that a changed file is not in use. The caller logs that.
+    ///
+    /// - Parameter reason: Nil if the file is in use again.
+    package func setRejection(_ reason: String?, of path: String) {
+        let text: String? = reason.map { "the change is not in use: \($0.trimmingPrefix("\(path): "))" }
+        state.withLock { $0.rejections[Files.absolute(path)] = text }
+    }
 
     /// Forgets the warnings about a file, before it is read again.
     private func reset(_ path: String) {
@@ -26,8 +43,7 @@ package final class FileWarnings: Sendable {
     }
 
     package func add(_ message: String, line: Int, in path: String) {
-        let warning = Warning(
-            file: Files.absolute(path), problem: ConfigurationFile.Problem(line: line, message: message))
+        let warning = Warning(file: Files.absolute(path), problem: "line \(line): \(message)")
         let isNew: Bool = state.withLock { state in
             guard state.current.count(where: { $0.file == warning.file }) < Self.countMaxPerFile,
                 !state.current.contains(warning)
@@ -46,6 +62,10 @@ package final class FileWarnings: Sendable {
     package func record(_ file: ConfigurationFile, at path: String) {
         reset(path)
         add(repeated: file.repeatedKeys, in: path)
-        for rest in file.remainders { add("\(rest.message): it is not read", line: rest.line, in: path) }
+        for rest in file.remainders {
+            add(
+                "\(rest.message) is not read: check the indentation of the first line, and any ---", line: rest.line,
+                in: path)
+        }
     }
 }

@@ -16,6 +16,8 @@ package enum Frames {
             case json
             /// Says with which provider and key.
             case encrypted(String)
+            /// The beginning of a watch's last event.
+            case cutOff
         }
 
         package let range: Range<Int>
@@ -26,6 +28,7 @@ package enum Frames {
         package var isBookmark: Bool = false
     }
 
+    package static let cutOff: String = "the watch ends within an event"
     static let magic = Array("k8s\0".utf8)
 
     /// Text begins with a letter, a brace or white space, and the length of an object with a zero.
@@ -51,10 +54,13 @@ package enum Frames {
         var places: [Part] = []
         var offset = 0
         while offset < bytes.count {
+            let length = bytes[offset...].prefix(4).reduce(0) { $0 << 8 | Int($1) }
+            if places.first?.label != nil, length > bytes.count - offset - 4 {
+                return places + [Part(range: offset..<bytes.count, content: .cutOff)]
+            }
             guard offset + 4 <= bytes.count else {
                 throw Damage(description: "byte \(offset): the file ends within a length")
             }
-            let length = bytes[offset..<offset + 4].reduce(0) { $0 << 8 | Int($1) }
             guard length <= bytes.count - offset - 4 else {
                 throw Damage(
                     description: "byte \(offset): neither Kubernetes' protobuf, which "

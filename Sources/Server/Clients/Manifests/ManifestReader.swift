@@ -16,6 +16,8 @@ package struct ManifestProblem: Error, Sendable {
     package let cause: Cause
     package let message: String
     package var suggestion: String?
+    /// Whether the file is another program's output, whose other objects are sound.
+    package var sparesOthers: Bool = false
 }
 
 /// Reads the objects of one file: YAML or JSON with any number of documents, or the output of `encode`.
@@ -110,12 +112,15 @@ package struct ManifestReader {
             switch part.content {
             case .envelope: add(enveloped: object, origin)
             case .json: add(json: object, origin, hasWrittenFields: true)
-            case .encrypted(let encryption):
-                fail(
-                    origin, .syntax(nil), "\(part.label ?? "the value") is \(encryption)",
-                    suggestion: "read it through an API server that has the key")
+            case .encrypted(let encryption): skip(origin, "\(part.label ?? "the value") is \(encryption)")
+            case .cutOff: skip(origin, Frames.cutOff)
             }
         }
+    }
+
+    private mutating func skip(_ origin: Manifest.Origin, _ message: String) {
+        entries.append(
+            .failure(ManifestProblem(origin: origin, cause: .syntax(nil), message: message, sparesOthers: true)))
     }
 
     private mutating func add(enveloped bytes: [UInt8], _ origin: Manifest.Origin) {

@@ -48,7 +48,12 @@ package struct EncryptionFile: Sendable {
             throw ConfigurationError("\(path): is no valid YAML in line \(error.line)")
         }
         do {
-            return try EncryptionConfiguration(KubernetesFile(contents, at: path, .rejectsRepeatedKeys).value)
+            let file = try KubernetesFile(contents, at: path, .rejectsRepeatedKeys)
+            let configuration = try EncryptionConfiguration(file.value)
+            for (field, name) in EncryptionConfiguration.namesWithoutResource(in: file.value) {
+                file.warn("there is no resource \"\(name)\", so this entry encrypts nothing", about: field)
+            }
+            return configuration
         } catch { throw ConfigurationError("\(path): \(error)") }
     }
 

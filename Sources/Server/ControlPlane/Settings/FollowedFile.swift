@@ -34,6 +34,7 @@ struct FollowedFile: Sendable {
                 if text != problem { logger.error("\(text); the former configuration stays in use") }
                 problem = text
             }
+            FileWarnings.shared.setRejection(problem.isEmpty ? nil : problem, of: path)
         }
     }
 }

@@ -37,7 +37,7 @@ extension ClusterObservation {
             metrics.all("martlet_settings_ignored").map {
                 Finding(
                     .problem, at: name, "\($0["file"]): \($0["problem"])",
-                    remedy: "Correct the file, and restart the server.")
+                    remedy: "Correct the file. Restart the server if it does not read the file again.")
             }
         }
     }

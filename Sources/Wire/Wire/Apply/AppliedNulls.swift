@@ -21,9 +21,23 @@ enum AppliedNulls {
         var changed: ValueMap = map
         changed.update(
             written.entries.filter(\.value.hasNull).compactMap { entry in
-                map[entry.key].map { (entry.key, set(in: $0, entry.value, members.schema(of: entry.key))) }
+                let schema: MergeSchema = members.schema(of: entry.key)
+                let new: Value? =
+                    map[entry.key].map { set(in: $0, entry.value, schema) } ?? restored(entry.value, schema)
+                return new.map { (entry.key, $0) }
             })
         return changed
+    }
+
+    /// Pruning removes an emptied list, and an object that has nothing else. Returns nil if nothing is null there.
+    private static func restored(_ written: Value, _ schema: MergeSchema) -> Value? {
+        switch (schema, written) {
+        case (.list, .null), (.set, .null): return .null
+        case (.map(let members), .map(let written)):
+            let map: ValueMap = set(in: ValueMap(), written, members)
+            return map.isEmpty ? nil : .map(map)
+        default: return nil
+        }
     }
 
     private static func set(in value: Value, _ written: Value, _ schema: MergeSchema) -> Value {

@@ -16,16 +16,22 @@ struct Decode: ParsableCommand {
             var writer = try output.writer()
             var files = ObjectFiles(for: .conversion)
             files.extensions.insert("bin")
+            var skipped: [Failure] = []
             for file in try files.plainFiles(at: input.paths) {
                 try files.read(file) { entry in
-                    try writer.append(json: json(of: entry.mapError { Failure($0, at: $0.origin.documentPlace) }.get()))
+                    switch entry {
+                    case .success(let manifest): try writer.append(json: json(of: manifest))
+                    case .failure(let problem):
+                        let failure = Failure(problem, at: problem.origin.documentPlace)
+                        if problem.sparesOthers { skipped.append(failure) } else { throw failure }
+                    }
                 }
             }
             files.reportSkipped()
-            guard writer.count > 0 else {
-                throw Failure(.data, "\(InputFile.names(input.paths)): there is no object in it")
-            }
-            try writer.write()
+            if writer.count > 0 { try writer.write() }
+            for failure in skipped.dropLast() { LogOutput.writeLine("martlet-wire: \(failure.description)") }
+            if let failure = skipped.last { throw failure }
+            if writer.count == 0 { throw Failure(.data, "\(InputFile.names(input.paths)): there is no object in it") }
         }
     }
 

@@ -43,6 +43,7 @@ struct Inspect: ParsableCommand {
                 }
                 lines.append("          JSON \(String(decoding: bytes[place.range], as: UTF8.self))")
             case .encrypted(let encryption): lines.append(encryption)
+            case .cutOff: failure = Failure(.data, "\(name): \(Frames.cutOff)")
             }
         }
         try OutputFile.write(Array((lines.map(\.printable).joined(separator: "\n") + "\n").utf8), to: "-")

@@ -37,6 +37,28 @@ extension EncryptionConfiguration {
         self.init(ciphers: ciphers, keyServices: services)
     }
 
+    /// Returns the names in a valid file that no resource can have, such as two that a missing dash has joined.
+    public static func namesWithoutResource(in file: Value) -> [(field: String, name: String)] {
+        guard case .list(let entries) = file.setting("resources") else { return [] }
+        return entries.enumerated().flatMap { number, entry -> [(field: String, name: String)] in
+            guard case .list(let names) = entry.setting("resources") else { return [] }
+            return names.enumerated().compactMap { index, name in
+                guard case .string(let name) = name, !canMatch(Pattern(name)) else { return nil }
+                return ("resources[\(number)].resources[\(index)]", name)
+            }
+        }
+    }
+
+    private static func canMatch(_ pattern: Pattern) -> Bool {
+        let builtIn: [MessageType] = Schema.resourceTypes.filter { $0.group == pattern.group }
+        guard builtIn.isEmpty else {
+            return pattern.resource == "*" || builtIn.contains { $0.resource?.name == pattern.resource }
+        }
+        return pattern == .everything
+            || Syntax.dnsSubdomain(pattern.group).isEmpty
+                && (pattern.resource == "*" || Syntax.dnsLabel(pattern.resource).isEmpty)
+    }
+
     private static func problem(ofName name: String) -> String? {
         let pattern = Pattern(name)
         if name.lowercased() != name { return "resource name should not contain capital letters" }
