@@ -45,7 +45,8 @@ struct Martlet: AsyncParsableCommand {
             Serve.self, SetupCommand.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self,
             SchedulerCommand.self,
             DrainCommand.self, RebalanceCommand.self,
-            MartletWire.validate, DoctorCommand.self, MigrateCommand.self, VersionCommand.self, ReferenceCommand.self,
+            MartletWire.validate, MartletWire.diff, DoctorCommand.self, MigrateCommand.self, VersionCommand.self,
+            ReferenceCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
         ])
 

@@ -1,4 +1,4 @@
-"""Small repositories for the tests of martlet-wire validate."""
+"""Small repositories for the tests of martlet validate and martlet diff."""
 import contextlib
 import ctypes
 import http.server
@@ -58,6 +58,21 @@ def boat_definition(sails_max):
                     "apiextensions.k8s.io/v1")
 
 
+def chart(directory, values="port: 80", **templates):
+    """A chart whose Service has the release's name, and its port at line 7."""
+    templates = templates or {"service": service("{{ .Release.Name }}", "{{ .Values.port }}")}
+    return {f"{directory}/Chart.yaml": f"apiVersion: v2\nname: {directory.split('/')[-1]}\nversion: 1.0.0\n",
+            f"{directory}/values.yaml": values,
+            **{f"{directory}/templates/{name}.yaml": text for name, text in templates.items()}}
+
+
+def application(name, path, helm="{}"):
+    """An Application of Argo CD that has `helm` at line 10."""
+    spec = ("spec:\n  destination: {namespace: shop}\n  source:\n    repoURL: https://example.com/team/repo.git\n"
+            f"    path: {path}\n    helm: {helm}")
+    return manifest("Application", name, spec, "argoproj.io/v1alpha1")
+
+
 def write(directory, files):
     for name, text in files.items():
         (directory / name).parent.mkdir(parents=True, exist_ok=True)
@@ -73,11 +88,11 @@ class Repository:
     def content(self):
         return {path: path.is_file() and path.read_bytes() for path in self.root.rglob("*")}
 
-    def run(self, *words, path=RENDERERS, stdin="", program="martlet-wire", prepare=None):
+    def run(self, *words, path=RENDERERS, stdin="", program="martlet-wire", prepare=None, command="validate"):
         """Also checks that the command leaves no files behind, and changes none."""
         before = self.content()
         done = subprocess.run(
-            [BIN / program, "validate", *words], cwd=self.root, input=stdin, capture_output=True, text=True,
+            [BIN / program, command, *words], cwd=self.root, input=stdin, capture_output=True, text=True,
             env={"PATH": path, "HOME": self.home, "TMPDIR": self.home / "temporary"}, timeout=600,
             preexec_fn=prepare)
         assert not list((self.home / "temporary").glob("martlet-*")) and self.content() == before

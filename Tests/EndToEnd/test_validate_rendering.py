@@ -290,6 +290,7 @@ def test_files_outside_the_repository_are_not_read(tmp_path):
     )
     (repository.root / "app/link.env").symlink_to(tmp_path / "outside.env")
     assert repository.findings("app", "chart") == [
+        "app/kustomization.yaml:2 outside-file",
         *(f"app/kustomization.yaml:{line} not-rendered?" for line in (3, 4, 5, 6)),
         "chart/Chart.yaml:1 not-rendered?",
     ]

@@ -26,6 +26,8 @@ package struct Finding: Hashable, Sendable {
     /// In the server's words, with the field.
     package var message: String
     package var suggestion: String?
+    /// The number of further units that have the finding.
+    package var otherUnitCount: Int = 0
 
     package init(
         rule: Rule, severity: Severity, line: Int, field: String = "", message: String, suggestion: String? = nil

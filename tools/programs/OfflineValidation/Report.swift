@@ -66,8 +66,9 @@ package struct Report: Sendable {
 
     static func text(_ finding: Finding, _ verdict: Verdict) -> String {
         let message: Substring = finding.message.hasSuffix("\n") ? finding.message.dropLast() : finding.message[...]
+        let others: String = finding.otherUnitCount > 0 ? " and \(finding.otherUnitCount) more" : ""
         return message + (finding.suggestion.map { " (\($0))" } ?? "")
-            + (verdict.origin.template.map { " [\($0)]" } ?? "") + (verdict.unit.map { " [in \($0)]" } ?? "")
+            + (verdict.origin.template.map { " [\($0)]" } ?? "") + (verdict.unit.map { " [in \($0)\(others)]" } ?? "")
     }
 
     /// Applies `replacement`, and makes the remaining control characters visible.
@@ -109,6 +110,7 @@ package struct Report: Sendable {
             ]
             for case (let key, let text?) in texts where !text.isEmpty { entry[key] = .string(text) }
             entry["line"] = .int(Int64(finding.line))
+            if finding.otherUnitCount > 0 { entry["otherUnits"] = .int(Int64(finding.otherUnitCount)) }
             return .map(entry)
         }
         var report = ValueMap()
@@ -173,12 +175,14 @@ package struct Report: Sendable {
 
 extension Verdict {
     /// `Deployment shop/web`
-    var title: String? {
-        identity.map { identity in
-            let name: String = [identity.namespace, identity.name].filter { !$0.isEmpty }.joined(separator: "/")
-            return identity.name.isEmpty ? identity.kind : "\(identity.kind) \(name)"
-        }
-    }
+    var title: String? { identity?.title }
 
     fileprivate func findings(_ severity: Finding.Severity) -> [Finding] { findings.filter { $0.severity == severity } }
+}
+
+extension ObjectIdentity {
+    /// `Deployment shop/web`
+    package var title: String {
+        name.isEmpty ? kind : "\(kind) \([namespace, name].filter { !$0.isEmpty }.joined(separator: "/"))"
+    }
 }

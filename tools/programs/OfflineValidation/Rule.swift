@@ -8,6 +8,8 @@ package enum Rule: String, CaseIterable, Sendable {
     case buildFailed = "build-failed"
     case missingPath = "missing-path"
     case unlistedFile = "unlisted-file"
+    case outsideFile = "outside-file"
+    case uncheckedFile = "unchecked-file"
     case placeholder
     case unknownKind = "unknown-kind"
     case missingSchema = "missing-schema"
@@ -46,6 +48,8 @@ package enum Rule: String, CaseIterable, Sendable {
         case .buildFailed: "A chart or a kustomization is broken"
         case .missingPath: "A kustomization, or an object of Flux or Argo CD, names a path that does not exist"
         case .unlistedFile: "A manifest or a directory is not listed in its kustomization"
+        case .outsideFile: "A kustomization names a file outside its directory"
+        case .uncheckedFile: "A changed file leads to no checked object"
         case .placeholder: "A value is invalid, but looks like a placeholder"
         case .unknownKind: "The kind or its API version does not exist"
         case .missingSchema: "A custom resource has no definition or schema"

@@ -83,6 +83,17 @@ package final class Validator {
         }
     }
 
+    /// Returns the fields in which two versions of an object differ, after the server's defaults.
+    package func changes(from old: Manifest, to new: Manifest) -> [FieldChange] {
+        let versions: [ObjectVersion] = [old, new].map { manifest in
+            let identity: ObjectIdentity = manifest.identity
+            let resource: ResourceDefinition? = store.resources.current.definition(
+                apiVersion: identity.apiVersion, name: "", kind: identity.kind)
+            return ObjectVersion(manifest, type: resource?.type ?? Schema.kind(identity.apiVersion, identity.kind))
+        }
+        return ObjectComparison(from: versions[0], to: versions[1]).changes
+    }
+
     /// Checks a single unit.
     package static func check(
         _ entries: [ManifestReader.Entry], previous: [Manifest] = [], settings: Settings = Settings()

@@ -8,8 +8,19 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     static let root: Path = Path(FilePath("/"))
 
     private let file: FilePath
+    /// Paths are compared far more often than they are made, and `FilePath` parses its components for that.
+    private let bytes: [UInt8]
 
-    private init(_ file: FilePath) { self.file = file }
+    private init(_ file: FilePath) {
+        self.file = file
+        bytes = Array(file.string.utf8)
+    }
+
+    static func == (a: Path, b: Path) -> Bool {
+        a.bytes.count == b.bytes.count && (unsafe memcmp(a.bytes, b.bytes, a.bytes.count)) == 0
+    }
+
+    func hash(into hasher: inout Hasher) { unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) } }
 
     /// Follows symbolic links, so that each file has one path.
     init(resolving text: String) { self = Self.root.appending(Files.absolute(Files.resolved(text))) }
@@ -17,6 +28,7 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     var description: String { file.string }
     var components: [String] { file.components.map(\.string) }
     var name: String { file.lastComponent?.string ?? "" }
+    var isYAML: Bool { name.hasSuffix(".yaml") || name.hasSuffix(".yml") }
     var parent: Path { Path(file.removingLastComponent()) }
     var resolved: Path { Path(resolving: description) }
     var isFile: Bool { Files.isFile(description) }
@@ -79,7 +91,11 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether `other` is this path or below it.
-    func contains(_ other: Path) -> Bool { other.file.starts(with: file) }
+    func contains(_ other: Path) -> Bool {
+        guard other.bytes.count > bytes.count else { return other == self }
+        return bytes.count == 1
+            || other.bytes[bytes.count] == UInt8(ascii: "/") && (unsafe memcmp(bytes, other.bytes, bytes.count)) == 0
+    }
 
     func commonAncestor(with other: Path) -> Path {
         Path(FilePath(root: file.root, zip(file.components, other.file.components).prefix { $0 == $1 }.map(\.0)))
@@ -106,6 +122,8 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
 struct PathNames: Sendable {
     private let roots: [(given: String, path: Path)]
     private let current = Path(resolving: ".")
+    /// If set, a path of the earlier tree gets the name of the current one. Such a name is only for showing.
+    var trees: Trees?
 
     init(_ given: [String]) { roots = given.filter(Files.isDirectory).map { ($0, Path(resolving: $0)) } }
 
@@ -114,7 +132,8 @@ struct PathNames: Sendable {
     /// The directory that contains all named directories.
     var base: Path { directories.reduce(directories.first ?? current) { $0.commonAncestor(with: $1) } }
 
-    subscript(path: Path) -> String {
+    subscript(given: Path) -> String {
+        let path: Path = trees?.current(given) ?? given
         guard let root = roots.first(where: { $0.path.contains(path) }) else { return path.relative(to: current) }
         guard path != root.path else { return root.given }
         return root.given + (root.given.hasSuffix("/") ? "" : "/") + path.relative(to: root.path)

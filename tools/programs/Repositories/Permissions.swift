@@ -9,6 +9,9 @@ package struct Permissions: Sendable {
     /// The directories whose files may be read, since a finding can quote them.
     private(set) var roots: [Path] = []
 
+    /// The roots that are git repositories, or copies of one.
+    private(set) var repositories: Set<Path> = []
+
     static let outsideRemedy = "move it into the repository, or name its directory on the command line"
 
     /// Whether helm and kustomize may do what writes files. Plugins are allowed only for a trusted repository.
@@ -23,7 +26,14 @@ package struct Permissions: Sendable {
             let isBelowCurrent: Bool = current.contains(directory) && !current.components.isEmpty
             let root: Path = directory.gitRoot ?? (isBelowCurrent ? current : directory)
             if !roots.contains(root) { roots.append(root) }
+            if directory.gitRoot != nil { repositories.insert(root) }
         }
+    }
+
+    /// Permits the earlier version of a root, which may be inside of it.
+    mutating func permitCopy(_ trees: Trees) {
+        roots = [trees.previous] + roots.filter { $0 != trees.previous }
+        if repositories.contains(trees.current) { repositories.insert(trees.previous) }
     }
 
     func root(of path: Path) -> Path? { roots.first { $0.contains(path) } }

@@ -33,10 +33,10 @@ package struct RepositoryCheck {
         }
     }
 
-    private let options: Options
-    private let repository: Repository
+    let options: Options
+    let repository: Repository
     private let previous: PreviousVersions?
-    private let validator: Validator
+    let validator: Validator
     private let definitions: Definitions
     private let setup: SharedSetup
     private var fragments: Fragments
@@ -50,12 +50,7 @@ package struct RepositoryCheck {
         let sources: [SchemaSource] = try await schemaSources(options)
         let others: [String] = options.previous + sources.compactMap(\.catalogDirectory)
         var repository = try await Repository(paths, without: others, options)
-        let hasRenderers: Bool = repository.units.contains { $0.needsRendering && $0.isSelected }
-        if hasRenderers, !options.permissions.renderersMayWrite {
-            LogOutput.writeLine(
-                "warning: helm and kustomize cannot be confined, so they can read files outside the repository, and "
-                    + "downloads and helmCharts are left out: \(RenderSandbox.remedy)")
-        }
+        warnIfUnconfined(repository, options)
         let previous: PreviousVersions? = try await previousVersions(of: repository, at: paths, options)
         let results: Results = try await check(repository, previous, sources, options)
         guard let changed = options.changedPaths else { return results }
@@ -69,8 +64,16 @@ package struct RepositoryCheck {
         return try await check(repository, previous, sources, options)
     }
 
+    static func warnIfUnconfined(_ repository: Repository, _ options: Options) {
+        let hasRenderers: Bool = repository.units.contains { $0.needsRendering && $0.isSelected }
+        guard hasRenderers, !options.permissions.renderersMayWrite else { return }
+        LogOutput.writeLine(
+            "warning: helm and kustomize cannot be confined, so they can read files outside the repository, and "
+                + "downloads and helmCharts are left out: \(RenderSandbox.remedy)")
+    }
+
     /// The sources in the settings have the limits of everything else in the repository.
-    private static func schemaSources(_ options: Options) async throws -> [SchemaSource] {
+    static func schemaSources(_ options: Options) async throws -> [SchemaSource] {
         var sources: [SchemaSource] = [SchemaSource(definitions: options.clusterDefinitions)]
         for location in options.schemas { sources.append(try await SchemaSource(location)) }
         var permissions: Permissions = options.permissions
@@ -91,6 +94,17 @@ package struct RepositoryCheck {
     private static func check(
         _ repository: Repository, _ previous: PreviousVersions?, _ sources: [SchemaSource], _ options: Options
     ) async throws -> Results {
+        try await using(repository, previous, sources, options) { check in
+            try await check.checkUnits()
+            return check.results
+        }
+    }
+
+    /// Calls `body` with a check, whose temporary directory exists for that long.
+    static func using<Outcome>(
+        _ repository: Repository, _ previous: PreviousVersions?, _ sources: [SchemaSource], _ options: Options,
+        _ body: (inout RepositoryCheck) async throws -> Outcome
+    ) async throws -> Outcome {
         do {
             let validator = try Validator(settings: options.validation)
             var check = RepositoryCheck(
@@ -99,12 +113,13 @@ package struct RepositoryCheck {
                 setup: SharedSetup(repository.units, named: repository.names.directories),
                 fragments: Fragments(repository), patches: ControllerPatches(repository.units),
                 results: Results(of: repository, options.settings))
-            do { try await check.checkUnits() } catch {
+            let outcome: Outcome
+            do { outcome = try await body(&check) } catch {
                 try validator.close()
                 throw error
             }
             try validator.close()
-            return check.results
+            return outcome
         } catch { throw error as? RepositoryError ?? .temporaryDirectory(error) }
     }
 
@@ -114,9 +129,9 @@ package struct RepositoryCheck {
         guard !options.previous.isEmpty else { return nil }
         var options: Options = options
         let names = PathNames(options.previous)
+        let trees = Trees(current: current.names.base, previous: names.base)
         options.settings =
-            names.directories.isEmpty
-            ? RepositorySettings() : options.settings.moved(from: current.names.base, to: names.base)
+            names.directories.isEmpty ? RepositorySettings() : options.settings.moved(toPreviousOf: trees)
         options.changed = nil
         options.allowsEmptyStreams = true
         let previous = try await Repository(options.previous, without: paths, options)
@@ -128,7 +143,7 @@ package struct RepositoryCheck {
             guard unit.needsRendering, !unit.isRendered, let reason = unit.notes.last?.findings.first else { continue }
             LogOutput.writeLine("warning: --previous: \(unit.title(names)): \(reason.message)")
         }
-        return PreviousVersions(previous, of: current, namespace: options.validation.namespace)
+        return PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace)
     }
 
     private mutating func checkUnits() async throws {
@@ -136,12 +151,12 @@ package struct RepositoryCheck {
         defer { progress.clear() }
         let changed: [Path]? = options.changedPaths
         for (index, unit) in repository.units.enumerated() where unit.isSelected {
-            for verdict in notes(of: unit) + (try await verdicts(for: unit, at: index)) {
+            for verdict in notes(of: unit) + (try await verdicts(for: unit, at: index)).compactMap(\.self) {
                 if let changed, !unit.needsRendering {
                     let file = Path(resolving: verdict.origin.file)
                     guard changed.contains(where: { $0.contains(file) }) else { continue }
                 }
-                results.add(verdict)
+                results.add(verdict, isOfTemplate: unit.release != nil)
             }
             progress.advance(by: 1)
         }
@@ -155,11 +170,15 @@ package struct RepositoryCheck {
                 suggestion: "add it to the resources or patches, or delete it")
             results.add(Verdict(file: repository.names[entry.file], finding))
         }
+        let included: [Path] = (changed ?? []).filter { !options.settings.excludes($0) }
+        let files = ChangedFiles(included, in: repository, reported: results.reportedFiles)
+        for note in files.notes { results.add(note) }
+        results.unrelatedFiles = files.unrelated
     }
 
     /// A chart that asks for values is broken if its previous version has rendered without them.
     private func notes(of unit: Unit) -> [Verdict] {
-        guard unit.needsValues, previous?.hasRendered(unit) == true, let last = unit.notes.last,
+        guard unit.needsValues, previous?.unit(unit.id)?.isRendered == true, let last = unit.notes.last,
             let finding = last.findings.first
         else { return unit.notes }
         let message: String = "the previous version renders, but this one is " + finding.message
@@ -168,11 +187,12 @@ package struct RepositoryCheck {
         ]
     }
 
-    private mutating func verdicts(for unit: Unit, at index: Int) async throws -> [Verdict] {
+    /// Returns a verdict for each entry, or nil if it belongs to another tool. The validator keeps the unit's kinds.
+    mutating func verdicts(for unit: Unit, at index: Int) async throws -> [Verdict?] {
         guard !unit.entries.isEmpty else { return [] }
         let namespace: String = unit.release?.namespace ?? options.validation.namespace
         let shared: [Manifest] = setup.manifests(for: unit, at: index, namespace: namespace)
-        let earlier: [Int: Manifest] = previous?.manifests(for: unit) ?? [:]
+        let earlier: [Int: Manifest] = previous?.updated(by: unit) ?? [:]
         let included: [Manifest] = unit.manifests.filter { !results.excludes($0.origin.file, object: $0.identity) }
         try await definitions.provide(for: included + shared + earlier.values, in: unit.directory)
         // Nothing replaces text in the output of Helm, and a named file is about to be applied.
@@ -183,7 +203,7 @@ package struct RepositoryCheck {
             for: unit.entries + shared.map { .success($0) }, previous: earlier)
         let sources = SourceMap(unit, repository.names)
         let deployments: Deployments? = repository.deployments(of: unit)
-        return zip(unit.entries, verdicts).compactMap { entry, verdict in
+        return zip(unit.entries, verdicts).map { entry, verdict in
             var verdict: Verdict = verdict
             if let manifest = entry.manifest {
                 if definitions.isMissing(manifest.identity), OtherTools.lacksObjectFields(manifest),
@@ -195,6 +215,7 @@ package struct RepositoryCheck {
                 explainSchema(&verdict, of: manifest)
                 patches.excuse(&verdict)
                 fragments.excuse(&verdict, of: manifest, in: unit)
+                if let release = unit.release { MissingValues.excuse(&verdict, of: manifest, in: release) }
                 verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }
                 verdict.findings += deployments?.findings(about: manifest) ?? []
             }

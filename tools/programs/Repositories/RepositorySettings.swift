@@ -5,15 +5,6 @@ import Wire
 
 /// The content of `.martlet.yaml`.
 package struct RepositorySettings: Sendable {
-    /// One way to render a chart.
-    struct Release: Sendable {
-        var chart: Path
-        var values: [Path] = []
-        var name: String?
-        var namespace: String?
-        var apiVersions: [String] = []
-    }
-
     package private(set) var kubernetesVersion: String?
     /// As for the flag: `A=true`.
     package private(set) var featureGates: [String] = []
@@ -21,7 +12,7 @@ package struct RepositorySettings: Sendable {
     /// The directory of the file.
     private(set) var root: Path?
     private(set) var variables: [String: String] = [:]
-    private(set) var releases: [Release] = []
+    private(set) var charts: [ChartSetting] = []
     private(set) var exclusions: [Exclusion] = []
 
     package static let fileName = ".martlet.yaml"
@@ -77,21 +68,21 @@ package struct RepositorySettings: Sendable {
             schemas.append(text.contains("://") ? text : try source.path(in: root).relative(to: Path(resolving: ".")))
         }
         for (name, value) in try node["variables"]?.members() ?? [] { variables[name] = try value.text() }
-        for chart in node["charts"]?.elements ?? [] { releases.append(try Self.release(chart, root: root)) }
+        for chart in node["charts"]?.elements ?? [] { charts.append(try Self.chart(chart, root: root)) }
         for entry in node["exclude"]?.elements ?? [] { exclusions.append(try Self.exclusion(entry, root: root)) }
     }
 
-    private static func release(_ node: Node, root: Path) throws(ConfigurationFile.Problem) -> Release {
+    private static func chart(_ node: Node, root: Path) throws(ConfigurationFile.Problem) -> ChartSetting {
         try node.allow("path", "values", "releaseName", "namespace", "apiVersions")
-        guard let chart = try node["path"]?.path(in: root), chart.appending(Chart.fileName).isFile else {
+        let pattern: PathPattern? = try node["path"]?.pattern(in: root)
+        guard var chart = pattern.map({ ChartSetting(root: root, charts: $0) }), !chart.directories.isEmpty else {
             throw node.problem("set path to a directory with a \(Chart.fileName)")
         }
-        var release = Release(chart: chart)
-        for file in node["values"]?.elements ?? [] { release.values.append(try file.path(in: root)) }
-        release.name = try node["releaseName"]?.text()
-        release.namespace = try node["namespace"]?.text()
-        release.apiVersions = try node["apiVersions"]?.texts() ?? []
-        return release
+        for file in node["values"]?.elements ?? [] { chart.values.append(try file.pattern(in: root)) }
+        chart.name = try node["releaseName"]?.text()
+        chart.namespace = try node["namespace"]?.text()
+        chart.apiVersions = try node["apiVersions"]?.texts() ?? []
+        return chart
     }
 
     private static func exclusion(_ node: Node, root: Path) throws(ConfigurationFile.Problem) -> Exclusion {
@@ -118,15 +109,11 @@ package struct RepositorySettings: Sendable {
         return exclusion
     }
 
-    /// Returns the settings for a copy of the directory `source` at `copy`.
-    func moved(from source: Path, to copy: Path) -> RepositorySettings {
-        func moved(_ path: Path) -> Path { copy.appending(path.relative(to: source)) }
+    /// Returns the settings for the earlier tree.
+    func moved(toPreviousOf trees: Trees) -> RepositorySettings {
         var settings: RepositorySettings = self
-        for (index, release) in releases.enumerated() {
-            settings.releases[index].chart = moved(release.chart)
-            settings.releases[index].values = release.values.map { moved($0).isFile ? moved($0) : $0 }
-        }
-        for index in exclusions.indices { settings.exclusions[index].root = moved(exclusions[index].root) }
+        for index in charts.indices { settings.charts[index].root = trees.previous(charts[index].root) }
+        for index in exclusions.indices { settings.exclusions[index].root = trees.previous(exclusions[index].root) }
         return settings
     }
 
@@ -179,6 +166,16 @@ private struct Node {
         let path: Path = root.appending(try text())
         guard path.exists else { throw problem("\(path) does not exist: write the path relative to this file") }
         return path.resolved
+    }
+
+    func pattern(in root: Path) throws(ConfigurationFile.Problem) -> PathPattern {
+        let pattern = PathPattern(try text(), in: root)
+        guard pattern.hasWildcards else {
+            _ = try path(in: root)
+            return PathPattern(root.appending(pattern.text).relative(to: root), in: root)
+        }
+        guard pattern.matches(in: root).isEmpty else { return pattern }
+        throw problem("\(pattern.text) matches nothing below this file's directory: write it relative to this file")
     }
 
     func problem(_ message: String) -> ConfigurationFile.Problem {

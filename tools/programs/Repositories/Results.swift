@@ -7,7 +7,15 @@ package struct Results {
     /// A finding in a source file, which several units may share.
     private struct Place: Hashable {
         let file: String
-        let finding: Finding
+        let template: String?
+        var finding: Finding
+    }
+
+    private struct Occurrence {
+        let verdict: Int
+        let finding: Int
+        let firstUnit: String?
+        var units: Set<String?>
     }
 
     private var kept: [Verdict] = []
@@ -17,8 +25,9 @@ package struct Results {
     private var excludedObjectCount = 0
     private var excludedFindingCount = 0
     var otherToolsCount: Int
-    /// The unit that has reported each finding.
-    private var reported: [Place: String] = [:]
+    /// The changed files that no unit uses.
+    package internal(set) var unrelatedFiles: [String] = []
+    private var reported: [Place: Occurrence] = [:]
     private let hasRendered: Bool
     private let hasDirectories: Bool
     private let encryptedFileCount: Int
@@ -54,6 +63,16 @@ package struct Results {
                     || verdict.identity != nil && ($0.severity == .error || warnings.contains($0.rule))
             }
         }
+    }
+
+    /// The files that have an error, or a warning that they are not checked.
+    var reportedFiles: Set<String> {
+        let files: [String] = kept.flatMap { verdict in
+            verdict.findings.filter { $0.severity == .error || [.notRendered, .syntax].contains($0.rule) }.map {
+                $0.file ?? verdict.origin.file
+            }
+        }
+        return Set(files)
     }
 
     /// Whether the paths have nothing that could be checked.
@@ -93,20 +112,42 @@ package struct Results {
         !settings.exclusions.isEmpty && settings.excludes(Path(resolving: file), object: object, rule: rule)
     }
 
-    mutating func add(_ verdict: Verdict) {
+    /// - Parameter isOfTemplate: Whether a line can give many objects and list items, which then share a finding.
+    mutating func add(_ verdict: Verdict, isOfTemplate: Bool = false) {
         guard !excludes(verdict.origin.file, object: verdict.identity) else { return excludedObjectCount += 1 }
         var result: Verdict = verdict
-        result.findings = verdict.findings.sorted { $0.line < $1.line }.filter { finding in
-            let place = Place(file: finding.file ?? verdict.origin.file, finding: finding)
-            guard !excludes(place.file, object: verdict.identity, rule: finding.rule) else {
+        result.findings = []
+        for finding in verdict.findings.sorted(by: { $0.line < $1.line }) {
+            let file: String = finding.file ?? verdict.origin.file
+            guard !excludes(file, object: verdict.identity, rule: finding.rule) else {
                 excludedFindingCount += 1
-                return false
+                continue
             }
-            guard finding.rule != .missingSchema else { return true }
-            if let first = reported[place] { return first == verdict.unit ?? "" && verdict.identity != nil }
-            reported[place] = verdict.unit ?? ""
-            return true
+            let place = Place(
+                file: file, template: verdict.origin.template,
+                finding: isOfTemplate ? Self.withoutIndices(finding) : finding)
+            if finding.rule != .missingSchema, let first = reported[place] {
+                if reported[place]?.units.insert(verdict.unit).inserted == true {
+                    kept[first.verdict].findings[first.finding].otherUnitCount += 1
+                }
+                guard !isOfTemplate, first.firstUnit == verdict.unit, verdict.identity != nil else { continue }
+            } else {
+                reported[place] = Occurrence(
+                    verdict: kept.count, finding: result.findings.count, firstUnit: verdict.unit, units: [verdict.unit])
+            }
+            result.findings.append(finding)
         }
         if result.identity != nil || !result.findings.isEmpty { kept.append(result) }
+    }
+
+    private static func withoutIndices(_ finding: Finding) -> Finding {
+        func plain(_ text: String) -> String {
+            text.split(separator: "[").map { $0.drop(while: \.isNumber) }.joined(separator: "[")
+        }
+        var general: Finding = finding
+        general.field = plain(finding.field)
+        general.path = plain(finding.path)
+        general.message = plain(finding.message)
+        return general
     }
 }

@@ -37,6 +37,9 @@ public struct MartletWire: AsyncParsableCommand {
     /// Also a command of `martlet`.
     public static var validate: any ParsableCommand.Type { Validate.self }
 
+    /// A command of `martlet` alone.
+    public static var diff: any ParsableCommand.Type { Diff.self }
+
     public init() {}
 
     /// Runs the program.
@@ -48,7 +51,7 @@ public struct MartletWire: AsyncParsableCommand {
         await main(words)
     }
 
-    /// `validate` starts helm and kustomize through its own executable. Returns only if this is no such process.
+    /// `validate` and `diff` start helm and kustomize through their own executable. Returns only if this is no such process.
     public static func runRendererIfAsked() {
         guard ProcessArguments.words.first == RenderSandbox.command else { return }
         RenderSandbox.enter(Array(ProcessArguments.words.dropFirst()))
@@ -82,25 +85,25 @@ struct Failure: Error, CustomStringConvertible {
 
 extension ParsableCommand {
     /// Runs `body`. A failure is printed as one line, and its code becomes the exit code.
-    func reporting(_ body: () throws -> Void) throws {
+    func reporting(as program: String = MartletWire.name, _ body: () throws -> Void) throws {
         do {
             try body()
         } catch let failure as Failure {
-            LogOutput.writeLine("martlet-wire: \(failure)")
+            LogOutput.writeLine("\(program): \(failure)")
             throw ExitCode(failure.code.rawValue)
         } catch let error as InputError {
-            try reporting { throw Failure(error.isUnreadable ? .noInput : .data, error.description) }
+            try reporting(as: program) { throw Failure(error.isUnreadable ? .noInput : .data, error.description) }
         } catch let code as ExitCode {
             throw code
         } catch {
-            LogOutput.writeLine("martlet-wire: \(error)")
+            LogOutput.writeLine("\(program): \(error)")
             throw ExitCode.failure
         }
     }
 
-    func reporting(_ body: () async throws -> Void) async throws {
+    func reporting(as program: String = MartletWire.name, _ body: () async throws -> Void) async throws {
         let result: Result<Void, any Error>
         do { result = .success(try await body()) } catch { result = .failure(error) }
-        try reporting { try result.get() }
+        try reporting(as: program) { try result.get() }
     }
 }

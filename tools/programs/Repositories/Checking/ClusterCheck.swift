@@ -73,7 +73,7 @@ struct ClusterCheck {
     }
 
     /// Decryption removes the key `sops`.
-    private static func withoutSOPS(_ manifest: Manifest) -> Manifest {
+    static func withoutSOPS(_ manifest: Manifest) -> Manifest {
         guard manifest.outline?["sops"]?["mac"] != nil, var object = manifest.content else { return manifest }
         object["sops"] = nil
         var plain: Manifest = manifest

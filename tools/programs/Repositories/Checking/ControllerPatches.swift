@@ -18,7 +18,7 @@ struct ControllerPatches {
 
     /// Aliases can multiply nested patches.
     private static let patchesMax = 10_000
-    private static let kinds: Set = ["Kustomization.kustomize.toolkit.fluxcd.io", "Application.argoproj.io"]
+    private static let kinds: Set = [Deployments.kustomizationKind, Deployments.applicationKind]
 
     init(_ units: [Unit]) {
         var pending: [Outline] = units.flatMap { unit in

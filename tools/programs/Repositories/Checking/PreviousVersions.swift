@@ -18,62 +18,107 @@ struct ObjectKey: Hashable {
 
 /// Finds the earlier version of each object in the unit at the same place of an earlier tree.
 struct PreviousVersions {
-    private typealias Objects = [ObjectKey: [Manifest]]
+    /// The indices of an object in the earlier tree.
+    struct Position: Hashable {
+        let unit: Int
+        let entry: Int
+    }
 
-    private let base: Path
+    struct Object {
+        let position: Position
+        let manifest: Manifest
+    }
+
+    private typealias Objects = [ObjectKey: [Object]]
+
+    let repository: Repository
+    let trees: Trees
     private let namespace: String
-    private var byPlace: [String: Objects] = [:]
+    /// The indices of the earlier units, by the IDs that they would have now.
+    private var indices: [Unit.ID: Int] = [:]
+    private var byUnit: [Int: Objects] = [:]
     /// The objects of units that no longer exist, for units that have moved.
     private var unmatched: Objects = [:]
     /// The objects of named files, which have no place.
     private var named: Objects = [:]
 
-    private var renderedPlaces: Set<String> = []
-
-    init(_ previous: Repository, of current: Repository, namespace: String) {
-        base = current.names.base
+    init(_ previous: Repository, of current: Repository, _ trees: Trees, namespace: String) {
+        repository = previous
+        self.trees = trees
         self.namespace = namespace
-        let places = Set(
-            current.units.filter { !$0.isNamed && (!$0.entries.isEmpty || $0.needsRendering) }.map {
-                Self.place(of: $0, in: base)
-            })
-        for unit in previous.units {
-            let place: String = Self.place(of: unit, in: previous.names.base)
-            if unit.isRendered { renderedPlaces.insert(place) }
-            // Without its patches, a resource is not what was applied.
-            let objects: Objects = Dictionary(grouping: unit.isRendered == unit.needsRendering ? unit.manifests : []) {
-                ObjectKey($0.identity, namespace: namespace)
+        let existing = Set(current.units.filter { !$0.isNamed && (!$0.entries.isEmpty || $0.needsRendering) }.map(\.id))
+        for (index, unit) in previous.units.enumerated() {
+            let id: Unit.ID = trees.current(unit.id)
+            indices[id] = index
+            var objects: Objects = [:]
+            for case (let entry, .success(let manifest)) in unit.entries.enumerated() where unit.isAsApplied {
+                let object = Object(position: Position(unit: index, entry: entry), manifest: manifest)
+                objects[key(of: manifest, in: unit), default: []].append(object)
             }
             if unit.isNamed {
                 named = objects
-            } else if places.contains(place) {
-                byPlace[place, default: [:]].merge(objects, uniquingKeysWith: +)
+            } else if existing.contains(id) {
+                byUnit[index] = objects
             } else {
                 unmatched.merge(objects, uniquingKeysWith: +)
             }
         }
     }
 
-    func hasRendered(_ unit: Unit) -> Bool { renderedPlaces.contains(Self.place(of: unit, in: base)) }
+    /// Returns the earlier version of a unit.
+    func unit(_ id: Unit.ID) -> Unit? { indices[id].map { repository.units[$0] } }
 
-    /// Returns the earlier versions by the indices of the entries. Only the first copy of an object has one.
-    func manifests(for unit: Unit) -> [Int: Manifest] {
-        guard unit.isRendered == unit.needsRendering else { return [:] }
-        let objects: Objects = (unit.isNamed ? nil : byPlace[Self.place(of: unit, in: base)]) ?? unmatched
-        var seen: Set<ObjectKey> = []
-        var found: [Int: Manifest] = [:]
+    func key(of manifest: Manifest, in unit: Unit) -> ObjectKey {
+        ObjectKey(manifest.identity, namespace: unit.release?.namespace ?? namespace)
+    }
+
+    /// Returns the earlier versions by the indices of the entries.
+    func objects(for unit: Unit) -> [Int: Object] {
+        guard unit.isAsApplied else { return [:] }
+        let own: Objects? = indices[unit.id].flatMap { byUnit[$0] }
+        var taken: Set<Position> = []
+        var found: [Int: Object] = [:]
         for case (let index, .success(let manifest)) in unit.entries.enumerated() {
-            let key = ObjectKey(manifest.identity, namespace: namespace)
-            guard let candidates = objects[key] ?? named[key], seen.insert(key).inserted else { continue }
-            func likeness(_ other: Manifest) -> Int {
-                zip(other.origin.file.utf8.reversed(), manifest.origin.file.utf8.reversed()).prefix { $0 == $1 }.count
+            let key: ObjectKey = key(of: manifest, in: unit)
+            let moved: [Object]? = unmatched[key]?.filter { Self.mayBecome(repository.units[$0.position.unit], unit) }
+            let candidates: [Object] = (own == nil ? moved : own?[key]) ?? named[key] ?? []
+            func likeness(_ other: Object) -> (Int, Int) {
+                let names = zip(other.manifest.origin.file.utf8.reversed(), manifest.origin.file.utf8.reversed())
+                return (names.prefix { $0 == $1 }.count, other.manifest.bytes == manifest.bytes ? 1 : 0)
             }
-            found[index] = candidates.max { likeness($0) < likeness($1) }
+            guard
+                let best = candidates.filter({ !taken.contains($0.position) }).max(by: { likeness($0) < likeness($1) })
+            else { continue }
+            taken.insert(best.position)
+            found[index] = best
         }
         return found
     }
 
-    private static func place(of unit: Unit, in base: Path) -> String {
-        "\(unit.variant) \(unit.directory.relative(to: base))"
+    /// Returns the versions that applying the unit updates. Only the first copy of an object has one.
+    func updated(by unit: Unit) -> [Int: Manifest] {
+        var seen: Set<ObjectKey> = []
+        var found: [Int: Manifest] = [:]
+        let earlier: [Int: Object] = objects(for: unit)
+        for case (let index, .success(let manifest)) in unit.entries.enumerated()
+        where seen.insert(key(of: manifest, in: unit)).inserted && !Self.isRecreated(manifest) {
+            found[index] = earlier[index]?.manifest
+        }
+        return found
+    }
+
+    /// Hooks are deleted before they are created, and so is what Flux is told to force.
+    private static func isRecreated(_ manifest: Manifest) -> Bool {
+        let annotations: Outline? = manifest.outline?["metadata"]?["annotations"]
+        return annotations?["helm.sh/hook"] != nil || annotations?["argocd.argoproj.io/hook"] != nil
+            || annotations?["kustomize.toolkit.fluxcd.io/force"]?.text?.lowercased() == "enabled"
+    }
+
+    /// The releases of a chart have the same objects, so a new environment must not pass for a removed one.
+    private static func mayBecome(_ old: Unit, _ new: Unit) -> Bool {
+        guard let before = old.release, let after = new.release, old.variant != new.variant else { return true }
+        return before.isDeployment == after.isDeployment && before.name == after.name
+            && before.values.map(\.name) == after.values.map(\.name)
+            && old.deployer?.values.map(\.name) == new.deployer?.values.map(\.name)
     }
 }

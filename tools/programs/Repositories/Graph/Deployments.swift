@@ -17,17 +17,43 @@ struct Deployments {
         let text: String
     }
 
-    private let root: Path
+    static let applicationKind = "Application.argoproj.io"
+    static let helmReleaseKind = "HelmRelease.helm.toolkit.fluxcd.io"
+    static let kustomizationKind = "Kustomization.kustomize.toolkit.fluxcd.io"
+
+    let root: Path
     /// The sources that are this repository.
     private var own: Set<Source> = []
 
-    init(_ manifests: [Manifest], root: Path) {
+    /// Returns the deployments in each repository.
+    ///
+    /// - Parameter base: The named directory. Without git, that may be the repository.
+    static func byRoot(of units: [Unit], _ permissions: Permissions, base: Path) -> [Path: Deployments] {
+        var all: [Path: Deployments] = [:]
+        for case (let root?, let units) in Dictionary(grouping: units, by: { permissions.root(of: $0.directory) }) {
+            let manifests: [Manifest] = units.filter { !$0.isNamed }.flatMap(\.manifests).filter(\.identity.isCustom)
+            let found = Deployments(manifests, root: root)
+            let isDoubtful: Bool = found.own.isEmpty && !permissions.repositories.contains(root) && root.contains(base)
+            all[root] = isDoubtful ? Deployments(manifests, root: base) : found
+        }
+        return all
+    }
+
+    /// Whether the text of a file or a template suggests an Application, or a HelmRelease or its source in git.
+    static func mayInstallCharts(_ file: Path) -> Bool {
+        file.mentions("argoproj.io/v1alpha1") && file.mentions("Application")
+            || file.mentions("helm.toolkit.fluxcd.io/v", "source.toolkit.fluxcd.io/v") && file.mentions("GitRepository")
+    }
+
+    private init(_ manifests: [Manifest], root: Path) {
         self.root = root
         let remotes = GitRemotes(root: root)
         let repositories: [ValueMap] = manifests.filter {
             $0.identity.qualifiedKind == "GitRepository.source.toolkit.fluxcd.io"
         }.compactMap(\.content)
-        for (source, entries) in Dictionary(grouping: manifests.flatMap(Self.entries), by: \.source) {
+        for (source, entries) in Dictionary(
+            grouping: manifests.flatMap { Self.entries(of: $0) + Self.values(of: $0) }, by: \.source)
+        {
             let places: [(url: String, revision: String)] =
                 switch source {
                 case .url(let url, let revision): [(url, revision)]
@@ -47,16 +73,42 @@ struct Deployments {
         Self.entries(of: manifest).filter { own.contains($0.source) || existsHere(path($0)) }.map { path($0).resolved }
     }
 
+    /// Returns the directory that a field names, if it has a chart of this repository.
+    func chart(at field: String, of manifest: Manifest) -> Path? {
+        Self.entries(of: manifest).first { $0.field == field && own.contains($0.source) }.map { path($0).resolved }
+            .flatMap { root.contains($0) && $0.appending(Chart.fileName).isFile ? $0 : nil }
+    }
+
+    /// Returns the file that an Application means by `$NAME/PATH`, if that source is this repository.
+    func path(withReference text: String, in manifest: Manifest) -> Path? {
+        Self.entry(withReference: text, in: manifest, at: "").flatMap { own.contains($0.source) ? path($0) : nil }
+    }
+
+    /// Returns the values files of this repository that an Application gives to charts from elsewhere.
+    func remoteValues(of manifest: Manifest) -> [Path] {
+        Self.values(of: manifest, onlyOfRemoteCharts: true).filter { own.contains($0.source) }.map { path($0).resolved }
+    }
+
     func findings(about manifest: Manifest) -> [Finding] {
-        Self.entries(of: manifest).compactMap { entry in
+        let values: [Finding] = Self.values(of: manifest, onlyOfRemoteCharts: true).compactMap { entry in
             let path: Path = path(entry)
-            guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.isDirectory,
-                !path.isInEmptySubmodule,
-                !(path.isFile && path.name.hasSuffix(".tgz"))
+            guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.exists,
+                !path.isInEmptySubmodule
             else { return nil }
-            let problem: String = path.exists ? "is not a directory" : "does not exist in this repository"
-            return manifest.finding(.missingPath, .error, at: entry.field, "\(entry.field): \(entry.text) \(problem)")
+            let message = "\(entry.field): \(entry.text) does not exist in this repository"
+            return manifest.finding(.missingPath, .error, at: entry.field, message)
         }
+        return values
+            + Self.entries(of: manifest).compactMap { entry in
+                let path: Path = path(entry)
+                guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.isDirectory,
+                    !path.isInEmptySubmodule,
+                    !(path.isFile && path.name.hasSuffix(".tgz"))
+                else { return nil }
+                let problem: String = path.exists ? "is not a directory" : "does not exist in this repository"
+                return manifest.finding(
+                    .missingPath, .error, at: entry.field, "\(entry.field): \(entry.text) \(problem)")
+            }
     }
 
     private func existsHere(_ path: Path) -> Bool { path.exists && root.contains(path.resolved) }
@@ -76,9 +128,9 @@ struct Deployments {
         guard let spec = manifest.outline?["spec"] else { return [] }
         let entries: [Entry] =
             switch manifest.identity.qualifiedKind {
-            case "Kustomization.kustomize.toolkit.fluxcd.io": flux(spec, key: "path", at: "spec")
-            case "HelmRelease.helm.toolkit.fluxcd.io": flux(spec["chart"]?["spec"], key: "chart", at: "spec.chart.spec")
-            case "Application.argoproj.io": argo(spec, at: "spec")
+            case kustomizationKind: flux(spec, key: "path", at: "spec")
+            case helmReleaseKind: flux(spec["chart"]?["spec"], key: "chart", at: "spec.chart.spec")
+            case applicationKind: argo(spec, at: "spec")
             case "ApplicationSet.argoproj.io": argo(spec["template"]?["spec"], at: "spec.template.spec")
             default: []
             }
@@ -101,11 +153,36 @@ struct Deployments {
             ("sources[\($0)]", $1)
         }
         return (several.isEmpty ? [("source", spec?["source"])] : several).compactMap { key, node in
-            guard let node, node["chart"] == nil, let url = node["repoURL"]?.text, let path = node["path"]?.text
+            guard let node, node["chart"] == nil, let source = source(node), let path = node["path"]?.text
             else { return nil }
-            // A revision that is not a string is a version number.
-            let revision: String = node["targetRevision"].map { $0.text ?? "number" } ?? ""
-            return Entry(source: .url(url, revision: revision), field: "\(field).\(key).path", text: path)
+            return Entry(source: source, field: "\(field).\(key).path", text: path)
         }
+    }
+
+    private static func source(_ node: Outline) -> Source? {
+        // A revision that is not a string is a version number.
+        let revision: String = node["targetRevision"].map { $0.text ?? "number" } ?? ""
+        return node["repoURL"]?.text.map { .url($0, revision: revision) }
+    }
+
+    /// Returns the values files that an Application needs from its other sources.
+    private static func values(of manifest: Manifest, onlyOfRemoteCharts: Bool = false) -> [Entry] {
+        guard manifest.identity.qualifiedKind == applicationKind else { return [] }
+        return (manifest.outline?["spec"]?["sources"]?.elements ?? []).enumerated().flatMap { index, node -> [Entry] in
+            guard let helm = node["helm"], helm["ignoreMissingValueFiles"]?.spelling != "true",
+                node["chart"] != nil || !onlyOfRemoteCharts
+            else { return [] }
+            return (helm["valueFiles"]?.elements ?? []).enumerated().compactMap { number, file in
+                let field = "spec.sources[\(index)].helm.valueFiles[\(number)]"
+                return file.text.flatMap { entry(withReference: $0, in: manifest, at: field) }
+            }
+        }
+    }
+
+    private static func entry(withReference text: String, in manifest: Manifest, at field: String) -> Entry? {
+        let parts: [String] = text.split(separator: "/", maxSplits: 1).map(String.init)
+        guard parts.count == 2, !Placeholder.isIn(parts[1]) else { return nil }
+        return manifest.outline?["spec"]?["sources"]?.elements.first { $0["ref"]?.text.map { "$" + $0 } == parts[0] }
+            .flatMap(source).map { Entry(source: $0, field: field, text: parts[1]) }
     }
 }

@@ -16,6 +16,12 @@ struct IncludeGraph {
         let kind: Kind
         let file: Path
         let target: Path
+        /// Is set if the target is the directory of this chart.
+        var chart: Chart?
+
+        func depends(on path: Path) -> Bool {
+            path.contains(target) || target.contains(path) && chart?.ignores(path) != true
+        }
     }
 
     /// A manifest, or the kustomization of a subdirectory, that nothing includes.
@@ -42,26 +48,30 @@ struct IncludeGraph {
                 layout.charts.source(of: $0, in: chart)?.file ?? chart.path(of: $0)
             }
             let linked: [Path] = chart.directory.allLinks.map(\.resolved)
-            add(.input, from: chart.file, to: [chart.directory] + dependencies + linked)
+            add(.input, from: chart.file, to: dependencies + linked)
+            edges.append(Edge(kind: .input, file: chart.file, target: chart.directory, chart: chart))
         }
-        for unit in layout.units { add(.input, from: unit.file, to: unit.release?.values ?? []) }
     }
 
     mutating func add(_ kind: Edge.Kind, from file: Path, to targets: [Path]) {
         edges += targets.map { Edge(kind: kind, file: file, target: $0) }
     }
 
-    func hasKustomization(in directory: Path) -> Bool { kustomizations[directory] != nil }
+    /// False for objects that a kustomization has yet to patch, or does not list, and for named files.
+    func isApplied(_ unit: Unit) -> Bool {
+        unit.needsRendering ? unit.isRendered : !unit.isNamed && kustomizations[unit.directory] == nil
+    }
 
     func targets(of kind: Edge.Kind) -> Set<Path> { Set(edges.filter { $0.kind == kind }.map(\.target)) }
 
-    /// Returns the changed paths with the kustomizations and charts that include them, directly or not.
-    func affected(by changed: [Path]) -> Set<Path> {
+    /// Returns the kustomizations and charts that include changed paths, or may have included them before a move.
+    func affected(by changed: [Path]) -> Set<Path> { includers(of: changed + dangling(.input, near: changed)) }
+
+    /// Returns the paths with the kustomizations and charts that include them, directly or not.
+    func includers(of paths: [Path]) -> Set<Path> {
         let inputs: [Edge] = edges.filter { $0.kind == .input }
         let includers: [Path: [Edge]] = Dictionary(grouping: inputs, by: \.target)
-        var pending: [Path] = changed + dangling(.input, near: changed)
-        pending += inputs.filter { edge in changed.contains { edge.target.contains($0) || $0.contains(edge.target) } }
-            .map(\.file)
+        var pending: [Path] = paths + inputs.filter { paths.contains(where: $0.depends) }.map(\.file)
         var affected: Set<Path> = []
         while let path = pending.popLast() {
             if affected.insert(path).inserted { pending += includers[path]?.map(\.file) ?? [] }

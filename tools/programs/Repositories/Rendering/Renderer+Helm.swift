@@ -7,7 +7,7 @@ extension Renderer {
     /// Limits the local dependencies of a chart, which may form a cycle.
     private static let chartsMax = 200
 
-    func render(_ chart: Chart, _ release: RepositorySettings.Release, into unit: inout Unit, on stage: Stage)
+    func render(_ chart: Chart, _ release: Release, into unit: inout Unit, on stage: Stage)
         async throws
     {
         if let (file, cause) = chart.problem {
@@ -16,19 +16,17 @@ extension Renderer {
             }
             throw Broken(findings: [.syntax(file: names[file], cause)])
         }
-        if let outside = release.values.first(where: { !permissions.permitsReading($0) }) {
+        if let outside = release.files.first(where: { !permissions.permitsReading($0) }) {
             throw Withheld(reason: "\(names[outside]) is outside the repository", remedy: Permissions.outsideRemedy)
         }
-        if let locked = (release.values + [chart.valuesFile]).first(where: \.isEncrypted) {
+        if let locked = (release.files + [chart.valuesFile]).first(where: \.isEncrypted) {
             throw Withheld(reason: "\(names[locked]) is encrypted", remedy: "run `git-crypt unlock`")
-        }
-        for file in [chart.file, chart.valuesFile] + release.values where permissions.permitsReading(file) {
-            unit.notes += Verdict.repeatedKeys(in: file, names)
         }
         guard let helm = find("helm") else { throw Withheld(reason: "helm is not on the PATH", remedy: "install Helm") }
         var stage: Stage = stage
         let place: Path = stage.mirror(of: chart.directory)
-        let missing: [String] = try add(chart, at: place, to: &stage)
+        let missing: [String] = try add(chart, at: place, withDefaults: !release.replacesDefaults, to: &stage)
+        let flags: [String] = flags(for: release) + valueFlags(for: release, on: &stage)
         try stage.write()
         let isIncomplete: Bool = !missing.isEmpty && !permissions.renderersMayDownload
         if isIncomplete {
@@ -43,7 +41,7 @@ extension Renderer {
             if !missing.isEmpty, !isIncomplete {
                 _ = try await run([helm, "dependency", "update", place.description], on: stage)
             }
-            output = try await template([helm, "template", place.description] + flags(for: release), on: stage)
+            output = try await template([helm, "template", place.description] + flags, on: stage)
         } catch let message as ToolMessage {
             throw failure(message, of: chart, release, lacksDependencies: isIncomplete)
         }
@@ -62,27 +60,31 @@ extension Renderer {
 
     /// Decides whether something that was withheld can explain Helm's message.
     func failure(
-        _ message: ToolMessage, of chart: Chart, _ release: RepositorySettings.Release, lacksDependencies: Bool
+        _ message: ToolMessage, of chart: Chart, _ release: Release, lacksDependencies: Bool
     )
         -> any Error
     {
         if let withheld = withheld(message) { return withheld }
         if lacksDependencies, message.cause != .broken, message.topValue.map(chart.mayGetFromDependency) ?? true {
-            return Withheld(reason: message.summary, remedy: "it may need its dependencies")
+            return Withheld(message, remedy: "it may need its dependencies")
         }
         let (file, line) = place(of: message, in: chart, release)
         let remedy = "if the chart needs values, name their files under charts in \(RepositorySettings.fileName)"
+        if release.mayLackValues || release.hasVariables, !message.isAboutSource {
+            let remedy: String = release.isFallback ? remedy : "some of its values are only known in the cluster"
+            return Withheld(message, remedy: remedy, needsValues: release.origin == .defaults)
+        }
         var suggestion: String?
         switch message.cause {
-        case .requiredValue where release.values.isEmpty:
-            return Withheld(reason: message.summary, remedy: remedy, needsValues: true)
+        case .requiredValue where release.isBare:
+            return Withheld(message, remedy: remedy, needsValues: true)
         case .requiredValue where file.mentions(".Capabilities.APIVersions", "lookup "):
             let remedy = "if the chart needs APIs, name them under charts in \(RepositorySettings.fileName)"
-            return Withheld(reason: message.summary, remedy: remedy)
-        case .unsetValue(let keys) where release.values.isEmpty:
+            return Withheld(message, remedy: remedy)
+        case .unsetValue(let keys) where release.isBare:
             // A key that no file of the repository has is misspelled, or was removed.
             if keys.first == "global" || !chart.valuesFile.exists || keys.allSatisfy(isSetSomewhere) {
-                return Withheld(reason: message.summary, remedy: remedy, needsValues: true)
+                return Withheld(message, remedy: remedy, needsValues: true)
             }
             suggestion = remedy
         default: break
@@ -92,7 +94,7 @@ extension Renderer {
 
     private func isSetSomewhere(_ key: String) -> Bool { dataFiles.contains { $0.mentions("\(key):", "\"\(key)\"") } }
 
-    private func place(of message: ToolMessage, in chart: Chart, _ release: RepositorySettings.Release) -> (Path, Int) {
+    private func place(of message: ToolMessage, in chart: Chart, _ release: Release) -> (Path, Int) {
         for (name, line) in message.templates {
             guard let file = charts.file(of: name[...], in: chart), let lines = try? file.read().textLines else {
                 continue
@@ -107,14 +109,39 @@ extension Renderer {
         return (message.has("specifications of the schema") ? values.first ?? chart.file : chart.file, 1)
     }
 
-    /// Helm reads `--values` as CSV, so a path with a comma needs quotes.
-    private func flags(for release: RepositorySettings.Release) -> [String] {
+    private func flags(for release: Release) -> [String] {
         let versions: [String] = validation.target.apiVersions + validation.target.versionedKinds + release.apiVersions
         return [
             "--name-template=\(release.name ?? "release")", "--namespace=\(release.namespace ?? validation.namespace)",
             "--kube-version=\(validation.target.version).0", "--api-versions=\(versions.joined(separator: ","))",
-            "--include-crds",
-        ] + release.values.map { "--values=\"\($0.description.replacing("\"", with: "\"\""))\"" }
+        ] + (release.skipsDefinitions ? [] : ["--include-crds"])
+            + (release.skipsSchema ? ["--skip-schema-validation"] : [])
+    }
+
+    private func valueFlags(for release: Release, on stage: inout Stage) -> [String] {
+        var files: [Path] = release.values
+        for (index, bytes) in release.inlineValues.enumerated() {
+            let file: Path = stage.root.appending("inline-values-\(index).yaml")
+            stage.add(Array(substituted(String(decoding: bytes, as: UTF8.self)).utf8), at: file)
+            files.append(file)
+        }
+        // Helm splits `--values` and `--set` at commas. Like Argo CD, this leaves a list such as `{a,b}` as it is.
+        func escaped(_ text: String) -> String {
+            text.hasPrefix("{") && text.hasSuffix("}")
+                ? text : text.replacing("\\,", with: ",").replacing(",", with: "\\,")
+        }
+        return files.map { "--values=\"\($0.description.replacing("\"", with: "\"\""))\"" }
+            + release.parameters.map { parameter in
+                switch parameter {
+                case .typed(let name, let text): "--set=\(name)=\(escaped(substituted(text)))"
+                case .string(let name, let text): "--set-string=\(name)=\(escaped(substituted(text)))"
+                case .file(let name, let file): "--set-file=\(name)=\(escaped(file.description))"
+                }
+            }
+    }
+
+    private func substituted(_ text: String) -> String {
+        variables.sorted { $0.key < $1.key }.reduce(text) { $0.replacing("${\($1.key)}", with: $1.value) }
     }
 
     private func template(_ words: [String], on stage: Stage) async throws -> [UInt8] {
@@ -134,9 +161,9 @@ extension Renderer {
     }
 
     /// Adds a chart with its local dependencies. Returns the names of those that have to be downloaded.
-    private func add(_ top: Chart, at place: Path, to stage: inout Stage) throws -> [String] {
+    private func add(_ top: Chart, at topPlace: Path, withDefaults: Bool, to stage: inout Stage) throws -> [String] {
         var missing: Set<String> = []
-        var pending: [(Chart, Path)] = [(top, place)]
+        var pending: [(Chart, Path)] = [(top, topPlace)]
         for _ in 0..<Self.chartsMax {
             guard let (chart, place) = pending.popLast() else { return missing.sorted() }
             var kept: [Value] = []
@@ -167,6 +194,7 @@ extension Renderer {
             content["dependencies"] = .list(kept)
             stage.add(content, at: place.appending(Chart.fileName))
             var omitted: [String] = ["charts", Chart.requirementsName, "requirements.lock", "Chart.lock", ".git"]
+            if place == topPlace, !withDefaults { omitted.append(chart.valuesFile.name) }
             if !permissions.renderersMayDownload, permissions.permitsReading(chart.schemaFile),
                 try chart.schemaRefersToURL()
             {

@@ -13,7 +13,6 @@ extension Renderer {
             unit.notes += kustomization.omissions.map {
                 .notRendered(file: file, line: $0.line, $0.part, remedy: $0.remedy)
             }
-            unit.notes += Verdict.repeatedKeys(in: kustomization.file, names)
             guard let problem = kustomization.problem else { continue }
             guard !TemplateText.explainsSyntaxError(in: try kustomization.file.read()) else {
                 throw Withheld(reason: "\(file) is a template")
@@ -27,8 +26,13 @@ extension Renderer {
             try rejectMissingPaths(in: all) { message.has($0.path.name) }
             throw failure(message, of: all)
         }
-        unit.entries = ManifestReader.read(output, file: names[all[0].file])
-            .filter { $0.manifest.map(OtherTools.owns) != true }.map { $0.map { located($0, in: all[0].directory) } }
+        // Under the name of the kustomization, an incomplete object would pass for one.
+        let entries: [ManifestReader.Entry] = ManifestReader.read(output, file: "")
+        let hasProblems: Bool = entries.contains { $0.manifest == nil }
+        let documents: [Outline] = hasProblems ? try ConfigurationFile(output).documents.map(\.outline) : []
+        unit.entries = entries.filter { $0.manifest.map(OtherTools.owns) != true }.map { entry in
+            entry.map { located($0, in: all[0]) }.mapError { located($0, among: documents, in: all[0]) }
+        }
     }
 
     /// kustomize names only the first such path, and no line.
@@ -45,10 +49,10 @@ extension Renderer {
     func failure(_ message: ToolMessage, of all: [Kustomization]) -> any Error {
         if let withheld = withheld(message) { return withheld }
         if message.cause == .missingPart, all[0].isComponent {
-            return Withheld(reason: message.summary, remedy: "include the component in a kustomization")
+            return Withheld(message, remedy: "include the component in a kustomization")
         }
         if message.cause == .missingPart, all.contains(where: { !$0.omissions.isEmpty }) {
-            return Withheld(reason: message.summary, remedy: "it may need the parts that are left out")
+            return Withheld(message, remedy: "it may need the parts that are left out")
         }
         var findings: [Verdict] = []
         for patch in all.flatMap(\.patches) {
@@ -105,7 +109,7 @@ extension Renderer {
         for kustomization in all {
             var content: ValueMap = kustomization.content
             let options: Set<String> = Set(content.texts("buildMetadata") + ["originAnnotations"])
-            content["buildMetadata"] = .list(options.sorted().map(Value.string))
+            if !kustomization.isEmpty { content["buildMetadata"] = .list(options.sorted().map(Value.string)) }
             stage.add(content, at: stage.mirror(of: kustomization.file))
             for input in kustomization.inputs { stage.link(stage.mirror(of: input), to: input) }
             let directory: Path = kustomization.directory
@@ -122,17 +126,35 @@ extension Renderer {
     }
 
     /// Replaces kustomize's annotation with the name of the file that it refers to.
-    private func located(_ rendered: Manifest, in directory: Path) -> Manifest {
-        guard let text = rendered.outline?["metadata"]?["annotations"]?[Self.originAnnotation]?.text,
-            var object = rendered.content, let origin = (try? ConfigurationFile(whole: Array(text.utf8)))?.maps.first
-        else { return rendered }
+    private func located(_ rendered: Manifest, in top: Kustomization) -> Manifest {
         var manifest: Manifest = rendered
+        manifest.origin.file = names[source(of: rendered.outline, in: top) ?? top.file]
+        guard var object = rendered.content else { return manifest }
         object.remove([Self.originAnnotation], from: "metadata", "annotations")
         manifest.bytes = Value.map(object).json
-        let source: Path = directory.appending(origin["path"]?.asString ?? origin.text("configuredIn"))
-        if origin["repo"] == nil, source.isFile, permissions.permitsReading(source) {
-            manifest.origin.file = names[source]
-        }
         return manifest
+    }
+
+    /// Returns the problem as its source file has it, or else at the top of that file.
+    private func located(_ rendered: ManifestProblem, among documents: [Outline], in top: Kustomization)
+        -> ManifestProblem
+    {
+        let document: Outline? = documents.last { $0.line <= rendered.origin.line ?? 1 }
+        var problem: ManifestProblem = rendered
+        problem.origin = Manifest.Origin(file: names[top.file], line: 1)
+        guard let source = source(of: document, in: top), let bytes = try? source.read() else { return problem }
+        for case .failure(let original) in ManifestReader.read(bytes, file: names[source]) where source != top.file {
+            return original
+        }
+        problem.origin.file = names[source]
+        return problem
+    }
+
+    private func source(of document: Outline?, in top: Kustomization) -> Path? {
+        guard let text = document?["metadata"]?["annotations"]?[Self.originAnnotation]?.text,
+            let origin = (try? ConfigurationFile(whole: Array(text.utf8)))?.maps.first
+        else { return nil }
+        let source: Path = top.directory.appending(origin["path"]?.asString ?? origin.text("configuredIn"))
+        return origin["repo"] == nil && source.isFile && permissions.permitsReading(source) ? source : nil
     }
 }

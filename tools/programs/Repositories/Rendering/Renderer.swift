@@ -1,4 +1,5 @@
 import ByteText
+import FoundationEssentials
 import Glibc
 import OfflineValidation
 import Posix
@@ -11,6 +12,7 @@ struct Renderer: Sendable {
         var remedy: String?
         /// Whether other values could render the chart.
         var needsValues = false
+        var quotesTool = false
     }
 
     /// The unit cannot be deployed.
@@ -21,6 +23,7 @@ struct Renderer: Sendable {
     let names: PathNames
     let permissions: Permissions
     let validation: Validator.Settings
+    let variables: [String: String]
     let charts: LocalCharts
     /// The YAML and JSON files of the repository, other than templates.
     let dataFiles: [Path]
@@ -34,6 +37,7 @@ struct Renderer: Sendable {
         self.names = names
         permissions = options.permissions
         validation = options.validation
+        variables = options.settings.variables
         charts = layout.charts
         dataFiles = layout.dataFiles
         environment = options.environment
@@ -41,8 +45,30 @@ struct Renderer: Sendable {
         sandbox = RenderSandbox(options.permissions, programs: programs, environment: options.environment)
     }
 
+    /// Renders several units at a time, and returns them in their order.
+    func rendered(_ units: [Unit]) async throws -> [Unit] {
+        guard !units.isEmpty else { return [] }
+        let progress = ProgressBar(total: units.count, unit: "charts and kustomizations rendered")
+        defer { progress.clear() }
+        return try await withThrowingTaskGroup(of: (Int, Unit).self) { group in
+            var results: [Unit] = units
+            var pending: Range<Int> = units.indices
+            var idle: Int = min(8, ProcessInfo.processInfo.activeProcessorCount)
+            while true {
+                while idle > 0, let index = pending.popFirst() {
+                    group.addTask { (index, try await rendered(units[index])) }
+                    idle -= 1
+                }
+                guard let (index, unit) = try await group.next() else { return results }
+                results[index] = unit
+                idle += 1
+                progress.advance(by: 1)
+            }
+        }
+    }
+
     /// Returns the unit with its objects, or with a note that says why it has none.
-    func rendered(_ unit: Unit) async throws(RepositoryError) -> Unit {
+    private func rendered(_ unit: Unit) async throws(RepositoryError) -> Unit {
         var unit: Unit = unit
         do {
             let root = Path(resolving: try Files.makeTemporaryDirectory(prefix: "martlet-render-"))
@@ -70,9 +96,10 @@ struct Renderer: Sendable {
         } catch {
             let failure: Withheld = error as? Withheld ?? Withheld(reason: "\(error)")
             var note = Verdict.notRendered(file: names[unit.file], failure.reason, remedy: failure.remedy)
-            if unit.release?.values.isEmpty == false { note.unit = unit.title(names) }
+            if unit.release?.isBare == false { note.unit = unit.title(names) }
             unit.notes.append(note)
             unit.needsValues = failure.needsValues
+            unit.quotesTool = failure.quotesTool
         }
     }
 
@@ -88,7 +115,7 @@ struct Renderer: Sendable {
         case .version: remedy = "name the cluster's version with --kubernetes-version"
         case .broken, .requiredValue, .unsetValue, .missingPart: return nil
         }
-        return Withheld(reason: message.summary, remedy: remedy)
+        return Withheld(message, remedy: remedy)
     }
 
     func find(_ program: String) -> String? { Self.find(program, in: environment) }
@@ -111,7 +138,7 @@ struct Renderer: Sendable {
         let result: (status: Int32, output: [UInt8])
         do throws(FileError) {
             result = try await ChildProcess.output(
-                of: sandbox.confined(words, on: stage), environment: variables(on: stage).map { "\($0)=\($1)" },
+                of: sandbox.confined(words, on: stage), environment: environment(on: stage).map { "\($0)=\($1)" },
                 readsInput: false, errors: errors, bytesMax: RenderSandbox.fileBytesMax,
                 timeout: .seconds(RenderSandbox.secondsMax))
         } catch {
@@ -128,7 +155,7 @@ struct Renderer: Sendable {
         throw ToolMessage(program: program, lines: lines + ending)
     }
 
-    private func variables(on stage: Stage) -> [String: String] {
+    private func environment(on stage: Stage) -> [String: String] {
         var variables: [String: String] = environment
         if !permissions.plugins {
             // The user's settings, caches, credentials and plugins are outside the sandbox.
@@ -148,5 +175,11 @@ struct Renderer: Sendable {
         for name in ["NO_PROXY", "no_proxy"] { variables[name] = nil }
         variables["GIT_ALLOW_PROTOCOL"] = "none"
         return variables
+    }
+}
+
+extension Renderer.Withheld {
+    init(_ message: ToolMessage, remedy: String, needsValues: Bool = false) {
+        self.init(reason: message.summary, remedy: remedy, needsValues: needsValues, quotesTool: true)
     }
 }

@@ -21,6 +21,8 @@ final class SourceMap {
     func located(_ rendered: Verdict, of manifest: Manifest?) -> Verdict {
         var verdict: Verdict = rendered
         verdict.unit = unit.title(names)
+        // The problems in the output of kustomize have their lines.
+        guard manifest != nil || unit.release != nil else { return verdict }
         verdict.origin.line = 1
         for (index, finding) in rendered.findings.enumerated() {
             verdict.findings[index].line = 1

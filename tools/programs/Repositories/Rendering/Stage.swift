@@ -13,7 +13,9 @@ struct Stage {
     /// Returns the place of a file of the repository. Relative paths between files stay the same.
     func mirror(of path: Path) -> Path { root.appending("files\(path)") }
 
-    mutating func add(_ content: ValueMap, at path: Path) { files[path] = Value.map(content).json }
+    mutating func add(_ content: ValueMap, at path: Path) { add(Value.map(content).json, at: path) }
+
+    mutating func add(_ bytes: [UInt8], at path: Path) { files[path] = bytes }
 
     mutating func link(_ path: Path, to target: Path) { if target.exists { links[path] = target } }
 

@@ -80,6 +80,13 @@ struct ToolMessage: Error {
         return isMissing ? .missingPart : .broken
     }
 
+    /// Whether a template, a values file or the chart itself is malformed, which no further value can repair.
+    var isAboutSource: Bool {
+        has(
+            "parse error at (", "parse error in (", "load values.yaml", "failed to parse", "Chart.yaml",
+            "chart.metadata")
+    }
+
     /// The words that may be paths, from the last to the first.
     var words: [String] {
         text.split { $0.isWhitespace || "'\"(),".contains($0) }.reversed().map { String($0.dropLast { $0 == ":" }) }

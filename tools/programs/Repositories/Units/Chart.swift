@@ -38,11 +38,25 @@ struct Chart: Sendable {
         directory.appending("ci").entries.filter { $0.name.hasSuffix("values.yaml") && $0.isFile }
     }
 
+    /// The files beside `values.yaml` that seem to be for environments, such as `values-production.yaml`.
+    var otherValues: [Path] { directory.entries.filter { isOtherValues($0) && $0.isFile } }
+
     /// The files that can give objects.
-    var templates: [Path] {
-        directory.appending("templates").allFiles.filter { file in
-            !file.name.hasPrefix("_") && [".yaml", ".yml", ".json"].contains { file.name.hasSuffix($0) }
-        }
+    var templates: [Path] { directory.appending("templates").allFiles.filter(Self.isTemplate) }
+
+    static func isTemplate(_ file: Path) -> Bool {
+        !file.name.hasPrefix("_") && (file.isYAML || file.name.hasSuffix(".json"))
+            && file.parent.lineage.contains { $0.name == "templates" && $0.parent.appending(fileName).isFile }
+    }
+
+    /// Whether a YAML file in the chart's directory has an effect only if a release names it.
+    func ignores(_ file: Path) -> Bool {
+        file.isYAML && (isOtherValues(file) || !owns(file) && file.name != Self.requirementsName)
+            && !directory.appending("templates").allFiles.contains { $0.mentions(".Files") }
+    }
+
+    private func isOtherValues(_ file: Path) -> Bool {
+        file.parent == directory && file.isYAML && file.name.hasPrefix("values") && file != valuesFile
     }
 
     /// Whether Helm reads a file as a part of the chart or as values for it.

@@ -17,6 +17,8 @@ struct Kustomization: Sendable {
         let path: Path
         let isResource: Bool
         let isPatch: Bool
+        /// False if a plugin reads the file, and not kustomize.
+        let isLoaded: Bool
     }
 
     let file: Path
@@ -71,6 +73,11 @@ struct Kustomization: Sendable {
     }
 
     var directory: Path { file.parent }
+    /// kustomize rejects a file that says nothing.
+    var isEmpty: Bool {
+        omissions.isEmpty
+            && content.entries.allSatisfy { $0.value == .null || ["apiVersion", "kind"].contains($0.key) }
+    }
     var isComponent: Bool { content.text("kind") == "Component" }
     var resources: [Path] { references.filter { $0.isResource && $0.path.isFile }.map(\.path) }
     var patches: [Path] { references.filter { $0.isPatch && $0.path.isFile }.map(\.path) }
@@ -106,7 +113,8 @@ struct Kustomization: Sendable {
         if isBase { children.append(paths[0].resolved) } else { inputs += paths }
         references += zip(texts, paths).map { text, path in
             Reference(
-                line: line, text: text, path: path.resolved, isResource: isResource, isPatch: field.hasPrefix("patches")
+                line: line, text: text, path: path.resolved, isResource: isResource,
+                isPatch: field.hasPrefix("patches"), isLoaded: needs.plugin == nil || text == element.asString
             )
         }
         if let remote = needs.download ?? needs.paths.first(where: { $0.contains("://") }),
@@ -119,7 +127,8 @@ struct Kustomization: Sendable {
             omissions.append(Omission(line: line, part: "a Helm chart", remedy: RenderSandbox.remedy))
             return nil
         }
-        return isBase ? .string(paths[0].resolved.relative(to: directory)) : element
+        // kustomize rejects an absolute base, so that stays as it is.
+        return isBase && !texts[0].hasPrefix("/") ? .string(paths[0].resolved.relative(to: directory)) : element
     }
 
     private func needs(of element: Value, in field: String) -> Needs {

@@ -55,23 +55,26 @@ struct Layout {
             }
         }
         outsideLinks = outside
-        dataFiles = files.map(\.path).filter { file in
-            !charts.contains { $0.directory.appending("templates").contains(file) }
-        }
+        let templates: [Path] = charts.map { $0.directory.appending("templates") }
+        dataFiles = files.map(\.path).filter { file in !templates.contains { $0.contains(file) } }
         load(directories, permissions)
         let candidates: [Kustomization] = directories.compactMap { kustomizations[$0] }
         addKustomizations(candidates.filter { !settings.excludes($0.file) }, names)
         let used = Set(kustomizations.values.flatMap { ($0.inputs + [$0.file]).map(\.resolved) })
+        let releases: [(variant: String, release: Release)] = settings.charts.enumerated().flatMap { index, setting in
+            setting.releases().map { ("settings \(index)\($0)", $1) }
+        }
         for chart in charts where !chart.isLibrary && !settings.excludes(chart.file) {
             let definitions = files.filter { chart.owns($0.path) && $0.path.parent.name == "crds" }
-            add(chart, definitions: definitions.map(\.input), settings)
+            let own = releases.filter { $0.release.chart == chart.directory }
+            add(chart, own.isEmpty ? fallbacks(of: chart, settings) : own, definitions.map(\.input), settings)
         }
         let plain = files.filter { file in
             !file.input.isNamed && !used.contains(file.path) && !charts.contains { $0.owns(file.path) }
         }
         addDirectories(of: plain.map(\.input))
         let named: [InputFile] = files.map(\.input).filter(\.isNamed)
-        if !named.isEmpty { units.append(Unit(source: .named, directory: names.base, files: named)) }
+        if !named.isEmpty { units.append(Unit(source: .named, directory: names.base, variant: "named", files: named)) }
     }
 
     /// Reads the kustomizations of directories, and those that they include.
@@ -95,7 +98,8 @@ struct Layout {
             let all: [Kustomization] = closure(of: top)
             covered.formUnion(all.map(\.directory))
             let files: [InputFile] = all.flatMap(\.resources).map { InputFile(names[$0]) }
-            units.append(Unit(source: .kustomization(all), directory: top.directory, files: files))
+            units.append(
+                Unit(source: .kustomization(all), directory: top.directory, variant: "kustomization", files: files))
         }
     }
 
@@ -111,17 +115,29 @@ struct Layout {
         return all
     }
 
-    private mutating func add(_ chart: Chart, definitions: [InputFile], _ settings: RepositorySettings) {
-        var releases: [RepositorySettings.Release] = settings.releases.filter { $0.chart == chart.directory }
-        if releases.isEmpty { releases = [RepositorySettings.Release(chart: chart.directory)] }
-        var variants: [(name: String, release: RepositorySettings.Release)] = releases.enumerated().map {
-            ("\($0)", $1)
+    /// A chart that installs the others is itself installed by hand, with the values of an environment.
+    private func fallbacks(of chart: Chart, _ settings: RepositorySettings) -> [(variant: String, release: Release)] {
+        let environments: [Path] = chart.otherValues.filter { !settings.excludes($0) }
+        guard !environments.isEmpty, chart.templates.contains(where: Deployments.mayInstallCharts) else {
+            return [("defaults", Release(chart: chart.directory))]
         }
+        return environments.map {
+            ($0.name, Release(chart: chart.directory, origin: .environment, values: [$0], mayLackValues: true))
+        }
+    }
+
+    private mutating func add(
+        _ chart: Chart, _ releases: [(variant: String, release: Release)], _ definitions: [InputFile],
+        _ settings: RepositorySettings
+    ) {
+        var variants: [(variant: String, release: Release)] = releases
         for file in chart.testValues
-        where !settings.excludes(file) && !releases.contains(where: { $0.values == [file] }) {
-            var release: RepositorySettings.Release = releases[0]
+        where !settings.excludes(file) && !releases.contains(where: { $0.release.values == [file] }) {
+            var release: Release = releases[0].release
+            release.origin = .test
             release.values = [file]
-            variants.append((file.name, release))
+            release.mayLackValues = false
+            variants.append(("ci/\(file.name)", release))
         }
         for (name, release) in variants {
             units.append(

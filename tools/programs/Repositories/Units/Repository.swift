@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Manifests
 import OfflineValidation
 import Posix
@@ -8,6 +7,9 @@ import Wire
 struct Repository {
     let names: PathNames
     private(set) var units: [Unit]
+    /// The units outside the named paths that were searched for releases.
+    private(set) var outsideUnits: [Unit] = []
+    let renderer: Renderer
     let excludedCount: Int
     private(set) var otherToolsCount = 0
     private(set) var encryptedCount = 0
@@ -15,6 +17,8 @@ struct Repository {
     private(set) var graph: IncludeGraph
     /// By the root of each repository.
     private var deployments: [Path: Deployments] = [:]
+    /// The values files of charts that are not in the repository.
+    private(set) var remoteValues: Set<Path> = []
     private(set) var unlisted: [IncludeGraph.Unlisted] = []
     /// Findings that belong to no unit.
     private(set) var notes: [Verdict] = []
@@ -35,17 +39,25 @@ struct Repository {
         notes = layout.outsideLinks.map {
             .notRendered(file: $0, "the link leads out of the repository", remedy: Permissions.outsideRemedy)
         }
-        if let changed = options.changedPaths { select(changed) }
-        try await render(layout)
-        var covered = Set(units.filter(\.isRendered).flatMap { $0.files.map(\.path) })
-        let unread: [Int] = units.indices.filter { !units[$0].isRendered }
-        for index in unread.filter({ units[$0].isSelected }) + unread.filter({ !units[$0].isSelected }) {
-            for file in units[index].files where units[index].isNamed || covered.insert(file.path).inserted {
-                try read(file, into: index)
-            }
-        }
+        renderer = Renderer(layout, names: names, options)
+        let surroundings: Surroundings? = try Surroundings(of: layout, names, without: others, options)
+        let selection = Selection(options.changedPaths, [graph] + (surroundings.map { [$0.graph] } ?? []))
+        units += surroundings?.units ?? []
+        for index in units.indices { units[index].isSelected = selection.has(units[index]) }
+        try readUnits { !$0.needsRendering }
         removeTestFiles()
+        restrictLoading(in: surroundings?.layout ?? layout)
+        var search = ReleaseSearch(units, renderer: renderer, selection: selection, graph: graph, options)
+        try await search.run()
+        units = search.units.filter { !$0.isOutside }
+        outsideUnits = search.units.filter(\.isOutside)
+        try readUnits { !$0.isAsApplied }
         followDeployments()
+        for index in units.indices where !units[index].needsRendering {
+            // Their syntax is not only a warning.
+            units[index].notes.removeAll { [remoteValues] in remoteValues.contains(Path(resolving: $0.origin.file)) }
+        }
+        notes += ValuesFiles.notes(in: layout, units: units, deployed: remoteValues, selection, names, options)
     }
 
     /// The number of templates that no rendered release of their chart has output for.
@@ -58,21 +70,33 @@ struct Repository {
         }
     }
 
-    /// Nil for objects that are not applied as they are: those that a kustomization patches, or does not list.
+    /// Nil for objects that are not applied as they are.
     func deployments(of unit: Unit) -> Deployments? {
-        let isPlain: Bool = !unit.isNamed && !unit.needsRendering && !graph.hasKustomization(in: unit.directory)
-        guard unit.isRendered || isPlain else { return nil }
-        return options.permissions.root(of: unit.directory).flatMap { deployments[$0] }
+        graph.isApplied(unit) ? options.permissions.root(of: unit.directory).flatMap { deployments[$0] } : nil
     }
 
-    private mutating func select(_ changed: [Path]) {
-        let affected: Set<Path> = graph.affected(by: changed)
-        for (index, unit) in units.enumerated() {
-            units[index].isSelected =
-                affected.contains(unit.file)
-                || changed.contains {
-                    $0.contains(unit.directory) || !unit.needsRendering && $0.parent == unit.directory
-                }
+    /// A file is read once, and not at all if a unit has rendered it.
+    private mutating func readUnits(where isDue: (Unit) -> Bool) throws {
+        var covered = Set(units.filter(\.isRendered).flatMap { $0.files.map(\.path) })
+        let unread: [Int] = units.indices.filter { isDue(units[$0]) }
+        for index in unread.filter({ units[$0].isSelected }) + unread.filter({ !units[$0].isSelected }) {
+            for file in units[index].files where units[index].isNamed || covered.insert(file.path).inserted {
+                try read(file, into: index)
+            }
+        }
+    }
+
+    private mutating func restrictLoading(in layout: Layout) {
+        var restrictions: [Path: LoadRestrictions] = [:]
+        for (index, unit) in units.enumerated() where unit.isSelected && !unit.isOutside {
+            guard unit.kustomizations.contains(where: { !LoadRestrictions.outsideFiles(of: $0).isEmpty }),
+                let root = options.permissions.root(of: unit.directory)
+            else { continue }
+            let found: LoadRestrictions =
+                restrictions[root]
+                ?? LoadRestrictions(root: root, files: layout.dataFiles + layout.charts.all.flatMap(\.templates))
+            restrictions[root] = found
+            units[index].notes += found.notes(about: unit, names)
         }
     }
 
@@ -83,67 +107,32 @@ struct Repository {
                 let path = Path(resolving: file.path)
                 return owned.contains(path) || TestFiles.isAssertion(path)
             }
-            units[index].entries.removeAll { entry in files.contains { $0.name == entry.file } }
+            units[index].entries.removeAll { [base = names.base] entry in
+                files.contains { $0.name == entry.file }
+                    || entry.manifest.map { TestFiles.isResponse($0, below: base) } == true
+            }
             otherToolsCount += unit.entries.count - units[index].entries.count
         }
     }
 
     /// Completes the graph with the paths in the objects.
     private mutating func followDeployments() {
-        for root in options.permissions.roots {
-            let manifests: [Manifest] = units.filter { !$0.isNamed && root.contains($0.directory) }
-                .flatMap(\.manifests).filter { $0.identity.isCustom }
-            let found = Deployments(manifests, root: root)
-            deployments[root] = found
-            for manifest in manifests {
-                let paths: [Path] = found.paths(of: manifest)
+        deployments = Deployments.byRoot(of: units + outsideUnits, options.permissions, base: names.base)
+        for unit in units where !unit.isNamed {
+            guard let found = options.permissions.root(of: unit.directory).flatMap({ deployments[$0] }) else {
+                continue
+            }
+            for manifest in unit.manifests where manifest.identity.isCustom {
+                let values: [Path] = found.remoteValues(of: manifest)
+                let paths: [Path] = found.paths(of: manifest) + values
                 if !paths.isEmpty { graph.add(.deployment, from: Path(resolving: manifest.origin.file), to: paths) }
+                remoteValues.formUnion(values)
             }
         }
         let plain: [Manifest] = units.filter { !$0.needsRendering && !$0.isNamed }.flatMap(\.manifests)
         let files: [String] = Set(plain.filter { !OtherTools.lacksObjectFields($0) }.map(\.origin.file)).sorted()
         unlisted = graph.unlisted(
             files: files.map { Path(resolving: $0) }, tops: units.filter { !$0.kustomizations.isEmpty })
-    }
-
-    /// A unit that is not checked can still define kinds, set up namespaces, or patch the objects of others.
-    private func isWanted(_ unit: Unit) -> Bool {
-        guard !unit.isSelected else { return unit.needsRendering }
-        guard let chart = unit.chart else { return unit.needsRendering && options.confirmsFindings }
-        let templates: [Path] = chart.templates
-        let definesKinds: Bool = templates.contains { $0.mentions("CustomResourceDefinition") }
-        guard options.confirmsFindings else { return definesKinds && unit.variant == "0" }
-        return definesKinds || templates.contains { $0.mentions("fluxcd.io/", "argoproj.io/") }
-            || unit.variant == "0" && (!chart.dependencies.isEmpty || chart.directory.appending("charts").exists)
-    }
-
-    private mutating func render(_ layout: Layout) async throws {
-        let wanted: [Int] = units.indices.filter { isWanted(units[$0]) }
-        guard !wanted.isEmpty else { return }
-        try await render(wanted, with: Renderer(layout, names: names, options))
-        // A chart that asks for values is checked if one of its other releases has them.
-        let rendered = Set(units.filter(\.isRendered).map(\.file))
-        units.removeAll { $0.needsValues && rendered.contains($0.file) }
-    }
-
-    private mutating func render(_ wanted: [Int], with renderer: Renderer) async throws {
-        let progress = ProgressBar(total: wanted.count, unit: "charts and kustomizations rendered")
-        defer { progress.clear() }
-        try await withThrowingTaskGroup(of: (Int, Unit).self) { group in
-            var pending: ArraySlice<Int> = wanted[...]
-            var idle: Int = min(8, ProcessInfo.processInfo.activeProcessorCount)
-            while true {
-                while idle > 0, let index = pending.popFirst() {
-                    let unit: Unit = units[index]
-                    group.addTask { (index, try await renderer.rendered(unit)) }
-                    idle -= 1
-                }
-                guard let (index, unit) = try await group.next() else { return }
-                units[index] = unit
-                idle += 1
-                progress.advance(by: 1)
-            }
-        }
     }
 
     private mutating func read(_ file: InputFile, into index: Int) throws {
@@ -195,7 +184,8 @@ struct Repository {
                 file: file.name, line: problem.origin.line ?? 1, "the file is a template",
                 remedy: "pipe its rendered form into this command")
         }
-        guard entries.isEmpty, file.path.hasSuffix(".yaml") || file.path.hasSuffix(".yml"),
+        let path = Path(resolving: file.path)
+        guard entries.isEmpty, path.isYAML, !ValuesFiles.has(path),
             let bytes = (try? Files.read(file.path, bytesMax: Self.otherFileBytesMax)).map(Documents.utf8)
         else { return nil }
         do throws(ConfigurationFile.Problem) { _ = try ConfigurationFile(whole: bytes) } catch {

@@ -8,29 +8,50 @@ struct Unit: Sendable {
         /// The files on the command line, and standard input.
         case named
         case directory
-        case chart(Chart, RepositorySettings.Release)
+        case chart(Chart, Release)
         /// The top kustomization, followed by those that it includes.
         case kustomization([Kustomization])
     }
 
-    let source: Source
+    struct ID: Hashable, Sendable {
+        let directory: Path
+        let variant: String
+    }
+
+    /// The file, the kustomization or the chart at which a chain of Applications or HelmReleases begins.
+    struct Deployer: Sendable {
+        let path: Path
+        let values: [Path]
+    }
+
+    var source: Source
     let directory: Path
-    /// Tells the releases of one chart apart.
+    /// Tells the units of one directory apart. It is the same in all versions of the repository.
     var variant = ""
+    /// The units whose objects lead to this release, from the first on.
+    var ancestors: [ID] = []
+    var deployer: Deployer?
     /// The files that are read as they are. For a chart or a kustomization, only if it is not rendered.
     var files: [InputFile] = []
     /// False if the unit only supplies definitions and policies.
     var isSelected = true
+    /// Whether the unit is outside the named paths, and is only searched for releases.
+    var isOutside = false
     var isRendered = false
+    /// Whether the last note quotes Helm or kustomize, which can quote any value.
+    var quotesTool = false
     /// Whether the chart is not rendered because it asks for values.
     var needsValues = false
     var entries: [ManifestReader.Entry] = []
     /// Findings about the unit and its files, as opposed to its objects.
     var notes: [Verdict] = []
 
+    var id: ID { ID(directory: directory, variant: variant) }
+    /// False for a chart or a kustomization that is not rendered, whose files lack their values and patches.
+    var isAsApplied: Bool { isRendered == needsRendering }
     var manifests: [Manifest] { entries.compactMap(\.manifest) }
     var isNamed: Bool { if case .named = source { true } else { false } }
-    var release: RepositorySettings.Release? { if case .chart(_, let release) = source { release } else { nil } }
+    var release: Release? { if case .chart(_, let release) = source { release } else { nil } }
     var kustomizations: [Kustomization] { if case .kustomization(let all) = source { all } else { [] } }
     var needsRendering: Bool { release != nil || !kustomizations.isEmpty }
 
@@ -38,10 +59,15 @@ struct Unit: Sendable {
     /// The Chart.yaml or the top kustomization; the directory of any other unit.
     var file: Path { chart?.file ?? kustomizations.first?.file ?? directory }
 
-    /// `charts/web with production.yaml`
+    /// `charts/web with production.yaml, as Application web of argocd/web.yaml`
     func title(_ names: PathNames) -> String {
-        let values: [String] = release?.values.map { names[$0] } ?? []
-        return names[directory] + (values.isEmpty ? "" : " with \(values.joined(separator: ", "))")
+        func title(_ path: Path, _ values: [Path]) -> String {
+            let others: [String] = values.filter { $0 != path.appending("values.yaml") }.map { names[$0] }
+            return names[path] + (others.isEmpty ? "" : " with \(others.joined(separator: ", "))")
+        }
+        let own: String = title(directory, release?.values ?? [])
+        guard case .deployment(let object)? = release?.origin, let deployer else { return own }
+        return "\(own), as \(object) of \(title(deployer.path, deployer.values))"
     }
 }
 
@@ -72,17 +98,6 @@ extension Verdict {
     static func error(_ rule: Rule, file: String, line: Int, _ message: String, _ suggestion: String? = nil) -> Verdict
     {
         Verdict(file: file, Finding(rule: rule, severity: .error, line: line, message: message, suggestion: suggestion))
-    }
-
-    /// kustomize and Helm take the last of equal keys without a word.
-    static func repeatedKeys(in file: Path, _ names: PathNames) -> [Verdict] {
-        // A file that cannot be parsed is reported when it is rendered.
-        ((try? ConfigurationFile(at: file))?.repeatedKeys ?? []).map { key in
-            let finding = Finding(
-                rule: .duplicateField, severity: .warning, line: key.line, message: key.message,
-                suggestion: "only its last value is used")
-            return Verdict(file: names[file], finding)
-        }
     }
 
     static func syntax(file: String, _ problem: ConfigurationFile.Problem, _ severity: Finding.Severity = .error)

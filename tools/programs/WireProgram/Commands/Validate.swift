@@ -22,7 +22,8 @@ struct Validate: AsyncParsableCommand {
                 martlet validate new/ --previous old/
                 helmfile template | martlet validate -f -
 
-            Each chart, top kustomization and plain directory is checked as its own cluster, with the decoding, \
+            A chart is rendered once for each Argo CD Application or Flux HelmRelease that installs it. Each release, \
+            top kustomization and plain directory is checked as its own cluster, with the decoding, \
             defaults, validation, admission and warnings of Kubernetes. Rendering uses the helm, and the kustomize or \
             kubectl, on the PATH, in a sandbox. SOPS values and ${VARIABLES} are unknown values. Webhooks are not called.
 
@@ -45,19 +46,7 @@ struct Validate: AsyncParsableCommand {
     var previous: [String] = []
     @Flag(help: "The paths are changed files: check what depends on them in the current directory.")
     var changed = false
-    @Option(help: ArgumentHelp("Settings file. (default: the nearest .martlet.yaml)", valueName: "file"))
-    var config: String?
-    @Option(
-        help: ArgumentHelp(
-            "Path or URL of CustomResourceDefinitions, or of JSON schemas as GROUP/KIND_VERSION.json. Repeatable.",
-            valueName: "path"))
-    var schemas: [String] = []
-    @Option(help: ArgumentHelp("The cluster's version, from 1.33 to 1.37. (default: 1.36)", valueName: "version"))
-    var kubernetesVersion: String?
-    @Option(help: ArgumentHelp("The cluster's feature gates, such as HPAScaleToZero=true.", valueName: "gates"))
-    var featureGates: [String] = []
-    @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace.")
-    var namespace = "default"
+    @OptionGroup var repository: RepositoryFlags
     @Option(name: [.customShort("o"), .customLong("output"), .customLong("format")], help: "Output format.")
     var format: Report.Format?
     @Flag(help: "The same as --output json.")
@@ -70,12 +59,6 @@ struct Validate: AsyncParsableCommand {
     var failOnUnchecked = false
     @Flag(help: "Skip documents that are not Kubernetes objects in named files too, as in directories.")
     var ignoreNonManifests = false
-    @Flag(help: "Download dependencies, charts, remote bases, and the schemas in the settings.")
-    var allowNetwork = false
-    @Flag(help: "Run helm and kustomize with plugins and without the sandbox. Only for repositories that you trust.")
-    var allowPlugins = false
-    @Option(help: ArgumentHelp("The cluster's range of node ports.", valueName: "range"))
-    var serviceNodePortRange = "30000-32767"
     @OptionGroup(title: "Definitions from a cluster, which is contacted only with one of these flags")
     var cluster: KubeconfigOptions
 
@@ -85,12 +68,14 @@ struct Validate: AsyncParsableCommand {
             guard !json || format ?? .json == .json else { throw Failure(.usage, "--json conflicts with --output") }
             let results: Results
             do { results = try await check() } catch let error as RepositoryError { throw Failure(error) }
-            let unchecked: Set<Rule> = failOnUnchecked ? [.missingSchema, .notRendered, .notChecked] : []
+            let unchecked: Set<Rule> =
+                failOnUnchecked ? [.missingSchema, .notRendered, .notChecked, .uncheckedFile] : []
             let report = Report(
                 results.verdicts, errorRules: warningsAsErrors ? Set(Rule.allCases) : unchecked,
                 templatesWithoutOutput: results.templatesWithoutOutput)
             try OutputFile.write(Array(report.rendered(as: json ? .json : format ?? .text).utf8), to: "-")
             if !changed { for line in results.omissions { LogOutput.writeLine(line) } }
+            for file in results.unrelatedFiles { LogOutput.writeLine("skipped \(file), which leads to no object") }
             LogOutput.writeLine(report.summary)
             hasErrors = report.hasErrors
             if !hasErrors, !changed, results.hasCheckedNothing(acceptsEmptyPaths: ignoreNonManifests) {
@@ -110,16 +95,10 @@ struct Validate: AsyncParsableCommand {
         guard !paths.contains("-") || !previous.contains("-") else {
             throw Failure(.usage, "-f and --previous cannot both read standard input")
         }
-        var options = RepositoryCheck.Options()
-        if let file = try config ?? RepositorySettings.file(for: paths) {
-            options.settings = try RepositorySettings(file: file)
-        }
-        options.validation = try validation(options.settings)
-        options.permissions.network = allowNetwork
-        options.permissions.plugins = allowPlugins
+        var options: RepositoryCheck.Options = try repository.options(for: paths)
+        options.validation.fieldValidation = fieldValidation
         options.previous = previous
         options.changed = changed ? given : nil
-        options.schemas = schemas
         options.ignoresNonManifests = ignoreNonManifests
         if cluster.isSet { options.clusterDefinitions = try await clusterDefinitions() }
         let results: Results = try await RepositoryCheck.run(paths, options)
@@ -128,24 +107,6 @@ struct Validate: AsyncParsableCommand {
             throw Failure(.data, parts.joined(separator: "; "))
         }
         return results
-    }
-
-    private func validation(_ file: RepositorySettings) throws -> Validator.Settings {
-        var settings = Validator.Settings()
-        settings.namespace = namespace
-        settings.fieldValidation = fieldValidation
-        guard settings.setNodePorts(serviceNodePortRange) else {
-            throw Failure(.usage, "--service-node-port-range: write a range such as 30000-32767")
-        }
-        do {
-            settings.target = try Target(
-                version: kubernetesVersion ?? file.kubernetesVersion,
-                featureGates: (file.featureGates + featureGates).joined(separator: ","))
-        } catch {
-            let isFromFile: Bool = kubernetesVersion == nil && featureGates.isEmpty
-            throw Failure(.usage, isFromFile ? "\(config ?? RepositorySettings.fileName): \(error)" : "\(error)")
-        }
-        return settings
     }
 
     private func clusterDefinitions() async throws -> [Manifest] {
@@ -166,20 +127,6 @@ struct Validate: AsyncParsableCommand {
         return objects.map { object in
             Manifest(ObjectIdentity(object), json: ObjectCodec.encode(object, .json), source: kubeconfig.authority)
         }
-    }
-}
-
-extension Failure {
-    fileprivate init(_ error: RepositoryError) {
-        let code: Code =
-            switch error.cause {
-            case .settings: .usage
-            case .invalidInput: .data
-            case .unreadable: .noInput
-            case .unreachable: .unavailable
-            case .unwritable: .cannotCreate
-            }
-        self.init(code, error.description)
     }
 }
 

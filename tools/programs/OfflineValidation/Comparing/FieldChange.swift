@@ -1,0 +1,24 @@
+import Wire
+
+/// A field or a list item in which two versions of an object differ.
+package struct FieldChange: Hashable, Sendable {
+    package enum Kind: String, Sendable {
+        case added, removed, changed
+        /// The values are the keys of a list's items.
+        case reordered
+    }
+
+    package let kind: Kind
+    /// `spec.containers[name=web].image`
+    package let path: String
+    /// Nil if the field is absent or hidden.
+    package let old: Value?
+    package let new: Value?
+    /// Whether the values belong to a Secret.
+    package let isHidden: Bool
+
+    /// Whether the change is at a path such as `spec.template`, or below it.
+    package func isWithin(_ outer: String) -> Bool {
+        path == outer || path.hasPrefix(outer + ".") || path.hasPrefix(outer + "[")
+    }
+}

@@ -1,0 +1,29 @@
+import Manifests
+import OfflineValidation
+import Wire
+
+/// Excuses the objects of a release that may get further values when it is deployed.
+enum MissingValues {
+    private static let rules: Set<Rule> = [
+        .requiredValue, .invalidValue, .unsupportedValue, .duplicateValue, .forbiddenValue, .wrongType, .rejected,
+    ]
+
+    /// Turns the errors that values can repair into warnings.
+    static func excuse(_ verdict: inout Verdict, of manifest: Manifest, in release: Release) {
+        guard release.mayLackValues else { return }
+        let errors: [Int] = verdict.findings.indices.filter {
+            verdict.findings[$0].severity == .error && rules.contains(verdict.findings[$0].rule)
+        }
+        // The values that are known are meant as they are.
+        guard release.origin == .defaults || errors.contains(where: { isUnset(verdict.findings[$0], in: manifest) })
+        else { return }
+        for index in errors {
+            verdict.findings[index].severity = .warning
+            verdict.findings[index].suggestion = "the chart may get other values when it is deployed"
+        }
+    }
+
+    private static func isUnset(_ finding: Finding, in manifest: Manifest) -> Bool {
+        finding.rule == .requiredValue || ["", "0"].contains(RenderedField(finding, in: manifest).value)
+    }
+}

@@ -1,0 +1,79 @@
+import Manifests
+import OfflineValidation
+import Wire
+
+/// An object that a change adds, changes or removes.
+struct ObjectChange: Hashable {
+    enum Kind: String { case added, changed, removed }
+
+    /// What a reviewer must not miss.
+    struct Mark: Hashable {
+        enum Kind: String, CaseIterable { case rejected, deletion, restart }
+
+        let kind: Kind
+        let message: String
+    }
+
+    let kind: Kind
+    let identity: ObjectIdentity
+    /// The source file or template.
+    let file: String
+    var fields: [FieldChange] = []
+    /// The paths of the fields that differ each time the chart is rendered.
+    var randomFields: [String] = []
+    var marks: [Mark] = []
+
+    private static let workloads: Set<String> = [
+        "Deployment.apps", "StatefulSet.apps", "DaemonSet.apps", "Rollout.argoproj.io",
+    ]
+    private static let losses: [String: String] = [
+        "PersistentVolumeClaim": "removing the claim can delete its volume's data",
+        "Namespace": "removing the namespace deletes all objects in it",
+        Definition.qualifiedKind: "removing the definition deletes all objects of its kind",
+    ]
+
+    /// Adds the marks of a removed object.
+    mutating func markLoss() {
+        if let message = Self.losses[identity.qualifiedKind] { marks.append(Mark(kind: .deletion, message: message)) }
+    }
+
+    /// Adds the marks of an added or a changed object.
+    mutating func mark(_ manifest: Manifest, errors: [Finding]) {
+        let subject: String = kind == .added ? "the object" : "the update"
+        marks += errors.map { error in
+            // A message can quote a value.
+            let isShown: Bool = identity.kind != "Secret" && !fields.contains(where: \.isHidden)
+            let reason: String =
+                isShown
+                ? error.message : [error.field, error.rule.summary].filter { !$0.isEmpty }.joined(separator: ": ")
+            return Mark(kind: .rejected, message: "the server would reject \(subject): \(reason)")
+        }
+        guard errors.isEmpty, Self.workloads.contains(identity.qualifiedKind),
+            fields.contains(where: { $0.isWithin("spec.template") }), let spec = manifest.content?.map("spec"),
+            spec["replicas"] != .int(0), spec["paused"] != .bool(true),
+            spec.text("updateStrategy", "type") != "OnDelete"
+        else { return }
+        marks.append(Mark(kind: .restart, message: "its pods will restart"))
+    }
+}
+
+/// The changes of one unit.
+struct UnitChange {
+    let title: String
+    /// The titles of the units that had its objects, if it has moved.
+    var previousTitles: [String] = []
+    var objects: [ObjectChange] = []
+}
+
+/// A unit or a part of one that could not be rendered or read.
+struct Omission: Hashable {
+    enum Version: String { case previous, current }
+
+    let version: Version
+    let unit: String
+    let file: String
+    let line: Int
+    let reason: String
+    /// False if the rest of the unit is compared.
+    let isWhole: Bool
+}

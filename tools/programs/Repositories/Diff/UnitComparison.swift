@@ -1,0 +1,207 @@
+import ByteText
+import Manifests
+import OfflineValidation
+import Posix
+
+/// Compares the units of a repository with their earlier versions.
+struct UnitComparison {
+    /// One version of the repository. IDs and paths are those of the current version.
+    private struct Side {
+        let version: Omission.Version
+        let units: [Unit]
+        let names: PathNames
+        /// The units that are not rendered, or have a file that cannot be read.
+        private(set) var failed: Set<Unit.ID> = []
+        private(set) var unreadFiles: Set<String> = []
+        /// The charts whose releases are known.
+        private(set) var deployedCharts: Set<Path> = []
+
+        init(_ repository: Repository, _ version: Omission.Version, names: PathNames) {
+            self.version = version
+            self.names = names
+            units = repository.units
+            for unit in units + repository.outsideUnits {
+                let problems: [String] = unit.entries.filter { $0.manifest == nil }.map(\.file)
+                if unit.isSelected, !unit.isAsApplied || !problems.isEmpty { failed.insert(id(unit.id)) }
+                unreadFiles.formUnion((problems + (unit.needsRendering ? [] : unit.notes.map(\.origin.file))).map(name))
+                if unit.release?.isDeployment == true { deployedCharts.insert(id(unit.id).directory) }
+            }
+        }
+
+        func id(_ own: Unit.ID) -> Unit.ID { names.trees?.current(own) ?? own }
+        func name(_ file: String) -> String { names[Path(resolving: file)] }
+    }
+
+    private let renderer: Renderer
+    private let previous: PreviousVersions
+    private let settings: RepositorySettings
+    private let old: Side
+    private let new: Side
+    /// The earlier objects that still exist.
+    private var kept: Set<PreviousVersions.Position> = []
+    private var omissions: [Omission] = []
+
+    init(_ current: Repository, _ previous: PreviousVersions, _ settings: RepositorySettings) {
+        renderer = current.renderer
+        self.previous = previous
+        self.settings = settings
+        var names: PathNames = current.names
+        new = Side(current, .current, names: names)
+        names.trees = previous.trees
+        old = Side(previous.repository, .previous, names: names)
+    }
+
+    mutating func report(_ check: inout RepositoryCheck) async throws -> DiffReport {
+        let earlier: [Int] = old.units.indices.filter { isCompared(old.units[$0], of: old, with: new) }
+        let compared: [Int] = new.units.indices.filter { isCompared(new.units[$0], of: new, with: old) }
+        var changes: [Unit.ID: UnitChange] = [:]
+        let repeated: [Int] = compared.filter { new.units[$0].release != nil && hasEdits(new.units[$0]) }
+        let repetitions: [Int: Unit] = Dictionary(
+            uniqueKeysWithValues: zip(repeated, try await renderer.rendered(repeated.map { new.units[$0] })))
+        let progress = ProgressBar(total: compared.count, unit: "units compared")
+        defer { progress.clear() }
+        for index in compared {
+            changes[new.units[index].id] = try await change(at: index, repetition: repetitions[index], &check)
+            progress.advance(by: 1)
+        }
+        for index in earlier {
+            let unit: Unit = old.units[index]
+            changes[old.id(unit.id), default: UnitChange(title: unit.title(old.names))].objects += removals(at: index)
+        }
+        let units: [UnitChange] = changes.sorted { ($0.value.title, $0.key.variant) < ($1.value.title, $1.key.variant) }
+            .map(\.value).filter { !$0.objects.isEmpty }
+        var seen: Set<Omission> = []
+        return DiffReport(units: units, omissions: omissions.filter { seen.insert($0).inserted })
+    }
+
+    /// Also records why a unit or a part of it is left out.
+    private mutating func isCompared(_ unit: Unit, of side: Side, with other: Side) -> Bool {
+        let id: Unit.ID = side.id(unit.id)
+        // Such defaults have only taken the place of the first or the last release.
+        guard unit.isSelected, unit.release?.isFallback != true || !other.deployedCharts.contains(id.directory)
+        else { return false }
+        omissions += Self.omissions(of: unit, in: side)
+        guard unit.isAsApplied else { return false }
+        if let counterpart = other.units.first(where: { other.id($0.id) == id }) { return counterpart.isAsApplied }
+        guard unit.ancestors.contains(where: { other.failed.contains(side.id($0)) }) else { return true }
+        omissions.append(
+            Omission(
+                version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
+                reason: "what deploys it cannot be rendered or read", isWhole: true))
+        return false
+    }
+
+    /// The messages of errors and of tools are left out, since they can quote a Secret.
+    private static func omissions(of unit: Unit, in side: Side) -> [Omission] {
+        func omission(_ file: String, _ line: Int, _ reason: String, isWhole: Bool) -> Omission {
+            Omission(
+                version: side.version, unit: unit.title(side.names), file: side.name(file), line: line, reason: reason,
+                isWhole: isWhole)
+        }
+        let remedy = "`martlet validate` has the details"
+        var found: [Omission] = []
+        for (index, note) in unit.notes.enumerated() {
+            let isFatal: Bool = !unit.isAsApplied && index == unit.notes.count - 1
+            for finding in note.findings where finding.rule != .outsideFile {
+                let isShown: Bool =
+                    finding.rule == .missingPath || finding.rule == .notRendered && !(isFatal && unit.quotesTool)
+                let text = String(finding.message.trimmingPrefix("not checked: "))
+                let reason: String =
+                    isShown
+                    ? text + (finding.suggestion.map { " (\($0))" } ?? "") : "\(finding.rule.summary) (\(remedy))"
+                found.append(omission(note.origin.file, finding.line, reason, isWhole: isFatal))
+            }
+        }
+        for case .failure(let problem) in unit.entries where unit.isAsApplied {
+            let reason = "A document is not a valid object (\(remedy))"
+            found.append(omission(problem.origin.file, problem.origin.line ?? 1, reason, isWhole: true))
+        }
+        return found
+    }
+
+    private func hasEdits(_ unit: Unit) -> Bool {
+        previous.objects(for: unit).contains { $1.manifest.bytes != unit.entries[$0].manifest?.bytes }
+    }
+
+    /// Returns the added and the changed objects.
+    ///
+    /// - Parameter repetition: The same unit, rendered once more.
+    private mutating func change(at index: Int, repetition: Unit?, _ check: inout RepositoryCheck) async throws
+        -> UnitChange
+    {
+        let unit: Unit = new.units[index]
+        let earlier: [Int: PreviousVersions.Object] = previous.objects(for: unit)
+        kept.formUnion(earlier.values.map(\.position))
+        var change = UnitChange(title: unit.title(new.names))
+        let sources: [Unit] = Set(earlier.values.map(\.position.unit)).sorted().map { old.units[$0] }
+        change.previousTitles = sources.filter { old.id($0.id) != unit.id }.map { $0.title(old.names) }
+        let edited: [(entry: Int, manifest: Manifest)] = unit.entries.enumerated().compactMap { entry, result in
+            guard let manifest = result.manifest, manifest.bytes != earlier[entry]?.manifest.bytes,
+                !settings.excludes(Path(resolving: manifest.origin.file), object: manifest.identity)
+            else { return nil }
+            return (entry, manifest)
+        }
+        guard !edited.isEmpty else { return change }
+        let verdicts: [Verdict?] = try await check.verdicts(for: unit, at: index)
+        for (entry, manifest) in edited {
+            let file: String = new.name(manifest.origin.file)
+            guard let verdict = verdicts[entry], earlier[entry] != nil || !old.unreadFiles.contains(file) else {
+                continue
+            }
+            var object = ObjectChange(
+                kind: earlier[entry] == nil ? .added : .changed, identity: identity(of: manifest, in: unit), file: file)
+            if let before = earlier[entry]?.manifest {
+                let again: Manifest? = repetition?.manifests.first { $0.identity == manifest.identity }
+                addFields(to: &object, from: before, to: manifest, again: again, check.validator)
+                guard !object.fields.isEmpty else { continue }
+            }
+            let errors: [Finding] = verdict.findings.filter { finding in
+                finding.severity == .error && finding.rule != .missingPath
+                    && !settings.excludes(
+                        Path(resolving: finding.file ?? file), object: manifest.identity, rule: finding.rule)
+            }
+            object.mark(manifest, errors: errors)
+            change.objects.append(object)
+        }
+        return change
+    }
+
+    /// Charts generate passwords and certificates, which are no part of the change.
+    private func addFields(
+        to object: inout ObjectChange, from before: Manifest, to after: Manifest, again: Manifest?,
+        _ validator: Validator
+    ) {
+        func changes(_ one: Manifest, _ other: Manifest) -> [FieldChange] {
+            validator.changes(from: ClusterCheck.withoutSOPS(one), to: ClusterCheck.withoutSOPS(other))
+        }
+        let random: [String] = again.map { $0.bytes == after.bytes ? [] : changes(after, $0).map(\.path) } ?? []
+        object.randomFields = random
+        object.fields = changes(before, after).filter { $0.kind != .changed || !random.contains($0.path) }
+    }
+
+    private func removals(at index: Int) -> [ObjectChange] {
+        let unit: Unit = old.units[index]
+        return unit.entries.enumerated().compactMap { entry, result in
+            guard let manifest = result.manifest, !kept.contains(PreviousVersions.Position(unit: index, entry: entry))
+            else { return nil }
+            let file: String = old.name(manifest.origin.file)
+            let isForeign: Bool =
+                !unit.isRendered && manifest.identity.isCustom && OtherTools.lacksObjectFields(manifest)
+            guard !isForeign, !new.unreadFiles.contains(file),
+                !settings.excludes(Path(resolving: file), object: manifest.identity)
+            else { return nil }
+            var object = ObjectChange(kind: .removed, identity: identity(of: manifest, in: unit), file: file)
+            object.markLoss()
+            return object
+        }
+    }
+
+    /// An object of a built-in kind gets the namespace of its release.
+    private func identity(of manifest: Manifest, in unit: Unit) -> ObjectIdentity {
+        var identity: ObjectIdentity = manifest.identity
+        if unit.release?.namespace != nil, !identity.isCustom {
+            identity.namespace = previous.key(of: manifest, in: unit).namespace
+        }
+        return identity
+    }
+}
