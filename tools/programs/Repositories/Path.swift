@@ -3,33 +3,30 @@ import Posix
 import SystemPackage
 import Wire
 
-/// A `FilePath` that is absolute and has no `.` or `..`.
+/// A path that is absolute and has no `.` or `..`. Paths are equal if their bytes are.
+///
+/// It keeps its components and its text, since paths are compared far more often than they are made.
 struct Path: Hashable, Sendable, CustomStringConvertible {
-    static let root: Path = Path(FilePath("/"))
+    static let root: Path = Path(components: [])
 
-    private let file: FilePath
-    /// Paths are compared far more often than they are made, and `FilePath` parses its components for that.
-    private let bytes: [UInt8]
+    let components: [String]
+    let description: String
 
-    private init(_ file: FilePath) {
-        self.file = file
-        bytes = Array(file.string.utf8)
+    private init(components: [String]) {
+        self.components = components
+        description = "/" + components.joined(separator: "/")
     }
-
-    static func == (a: Path, b: Path) -> Bool {
-        a.bytes.count == b.bytes.count && (unsafe memcmp(a.bytes, b.bytes, a.bytes.count)) == 0
-    }
-
-    func hash(into hasher: inout Hasher) { unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) } }
 
     /// Follows symbolic links, so that each file has one path.
     init(resolving text: String) { self = Self.root.appending(Files.absolute(Files.resolved(text))) }
 
-    var description: String { file.string }
-    var components: [String] { file.components.map(\.string) }
-    var name: String { file.lastComponent?.string ?? "" }
+    static func == (a: Path, b: Path) -> Bool { a.description == b.description }
+
+    func hash(into hasher: inout Hasher) { hasher.combine(description) }
+
+    var name: String { components.last ?? "" }
     var isYAML: Bool { name.hasSuffix(".yaml") || name.hasSuffix(".yml") }
-    var parent: Path { Path(file.removingLastComponent()) }
+    var parent: Path { Path(components: components.dropLast()) }
     var resolved: Path { Path(resolving: description) }
     var isFile: Bool { Files.isFile(description) }
     var isDirectory: Bool { Files.isDirectory(description) }
@@ -43,8 +40,8 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
         if exists { return self }
         // From the top, since the missing part can be of any length.
         var found = Self.root
-        for component in file.components {
-            let next = Path(found.file.appending(component))
+        for component in components {
+            let next = Path(components: found.components + [component])
             guard next.exists else { break }
             found = next
         }
@@ -86,19 +83,22 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     /// An absolute path replaces this one.
     func appending(_ text: String) -> Path {
         // No file has a NUL in its name, and `FilePath` must not get one.
-        let valid = String(decoding: text.utf8.map { $0 == 0 ? 0xFF : $0 }, as: UTF8.self)
-        return Path(file.pushing(FilePath(valid)).lexicallyNormalized())
+        let valid: String = text.replacing("\0", with: "\u{fffd}")
+        let names: [String] = (valid.hasPrefix("/") ? [] : components) + valid.split(separator: "/").map(String.init)
+        guard names.contains(".") || names.contains("..") else { return Path(components: names) }
+        let normal: FilePath = FilePath(description).pushing(FilePath(valid)).lexicallyNormalized()
+        return Path(components: normal.components.map(\.string))
     }
 
     /// Whether `other` is this path or below it.
     func contains(_ other: Path) -> Bool {
-        guard other.bytes.count > bytes.count else { return other == self }
-        return bytes.count == 1
-            || other.bytes[bytes.count] == UInt8(ascii: "/") && (unsafe memcmp(bytes, other.bytes, bytes.count)) == 0
+        components.isEmpty
+            || other.components.count >= components.count && other.description.hasPrefix(description)
+                && other.components[components.count - 1] == name
     }
 
     func commonAncestor(with other: Path) -> Path {
-        Path(FilePath(root: file.root, zip(file.components, other.file.components).prefix { $0 == $1 }.map(\.0)))
+        Path(components: zip(components, other.components).prefix { $0 == $1 }.map(\.0))
     }
 
     func relative(to base: Path) -> String {

@@ -56,13 +56,13 @@ struct Chart: Sendable {
     }
 
     private func isOtherValues(_ file: Path) -> Bool {
-        file.parent == directory && file.isYAML && file.name.hasPrefix("values") && file != valuesFile
+        file.name.hasPrefix("values") && file.isYAML && file.name != "values.yaml" && file.parent == directory
     }
 
     /// Whether Helm reads a file as a part of the chart or as values for it.
     func owns(_ path: Path) -> Bool {
-        guard directory.contains(path), let top = path.components.dropFirst(directory.components.count).first
-        else { return false }
+        guard directory.contains(path), path != directory else { return false }
+        let top: String = path.components[directory.components.count]
         return ["templates", "crds", "charts", "files", Self.fileName].contains(top) || top.hasPrefix("values")
     }
 
