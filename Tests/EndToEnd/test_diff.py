@@ -6,24 +6,40 @@ import subprocess
 
 import pytest
 
-from repositories import (RENDERERS, Repository, application, boat, boat_definition, chart, manifest, needs_renderers,
-                          service, write)
+from repositories import (
+    RENDERERS,
+    Repository,
+    application,
+    boat,
+    boat_definition,
+    chart,
+    manifest,
+    needs_renderers,
+    service,
+    write,
+)
 
 pytestmark = needs_renderers
 
 
 def deployment(container="{name: web, image: 'web:1'}", spec="", app="web", kind="Deployment", name="web"):
-    return manifest(kind, name, f"""\
+    return manifest(
+        kind,
+        name,
+        f"""\
 spec:
   selector: {{matchLabels: {{app: {app}}}}}
   template:
     metadata: {{labels: {{app: {app}}}}}
     spec: {{containers: [{container}]}}
-  {spec}""", "apps/v1")
+  {spec}""",
+        "apps/v1",
+    )
 
 
-CLAIM = manifest("PersistentVolumeClaim", "data",
-                 "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}")
+CLAIM = manifest(
+    "PersistentVolumeClaim", "data", "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}"
+)
 
 
 class Change(Repository):
@@ -43,52 +59,88 @@ class Change(Repository):
         assert done.returncode == status, done.stdout + done.stderr
         self.report = json.loads(done.stdout)
         return sorted(
-            " ".join([one["change"], one["kind"], one["name"] + ":", *(field["path"] for field in one["fields"]),
-                      *sorted({"!" + mark["mark"] for mark in one["marks"]})])
-            for unit in self.report["units"] for one in unit["objects"])
+            " ".join(
+                [
+                    one["change"],
+                    one["kind"],
+                    one["name"] + ":",
+                    *(field["path"] for field in one["fields"]),
+                    *sorted({"!" + mark["mark"] for mark in one["marks"]}),
+                ]
+            )
+            for unit in self.report["units"]
+            for one in unit["objects"]
+        )
 
 
 def test_spelling_defaults_and_moved_files_are_no_change(tmp_path):
     definition = boat_definition(9).replace('"maximum": 9', '"default": 2')
     ports = manifest("Service", "web", "spec: {ports: [%s]}")
-    change = Change(tmp_path, {
-        "web.yaml": deployment("{name: web, image: 'web:1', resources: {limits: {memory: 1Gi, cpu: 0.5}}}"),
-        "service.yaml": ports % "{name: a, port: 1}, {name: b, port: 2}",
-        "secret.yaml": manifest("Secret", "key", "stringData: {a: text}"),
-        "crd.yaml": definition, "boat.yaml": boat(rest="spec: {}"),
-        "claim.yaml": CLAIM, "before/map.yaml": manifest("ConfigMap", "a"),
-    }, {
-        "web.yaml": deployment("{resources: {limits: {cpu: 500m, memory: 1024Mi}}, image: 'web:1', name: web, "
-                               "imagePullPolicy: IfNotPresent}", "replicas: 1"),
-        "service.yaml": ports % "{name: b, port: 2, protocol: TCP}, {name: a, port: 1, targetPort: 1}",
-        "secret.yaml": manifest("Secret", "key", "  namespace: default\ntype: Opaque\ndata: {a: dGV4dA==}"),
-        "boat.yaml": boat(rest="spec: {sails: 2}"),
-        "claim.yaml": None, "volume.yaml": CLAIM.replace("1Gi", "1073741824"),
-        "before/map.yaml": None, "after/map.yaml": manifest("ConfigMap", "a"),
-    })
+    change = Change(
+        tmp_path,
+        {
+            "web.yaml": deployment("{name: web, image: 'web:1', resources: {limits: {memory: 1Gi, cpu: 0.5}}}"),
+            "service.yaml": ports % "{name: a, port: 1}, {name: b, port: 2}",
+            "secret.yaml": manifest("Secret", "key", "stringData: {a: text}"),
+            "crd.yaml": definition,
+            "boat.yaml": boat(rest="spec: {}"),
+            "claim.yaml": CLAIM,
+            "before/map.yaml": manifest("ConfigMap", "a"),
+        },
+        {
+            "web.yaml": deployment(
+                "{resources: {limits: {cpu: 500m, memory: 1024Mi}}, image: 'web:1', name: web, "
+                "imagePullPolicy: IfNotPresent}",
+                "replicas: 1",
+            ),
+            "service.yaml": ports % "{name: b, port: 2, protocol: TCP}, {name: a, port: 1, targetPort: 1}",
+            "secret.yaml": manifest("Secret", "key", "  namespace: default\ntype: Opaque\ndata: {a: dGV4dA==}"),
+            "boat.yaml": boat(rest="spec: {sails: 2}"),
+            "claim.yaml": None,
+            "volume.yaml": CLAIM.replace("1Gi", "1073741824"),
+            "before/map.yaml": None,
+            "after/map.yaml": manifest("ConfigMap", "a"),
+        },
+    )
     done = change.diff()
     assert (done.returncode, done.stdout, done.stderr) == (0, "", "no changes\n")
 
 
 def test_what_a_reviewer_must_not_miss_is_marked(tmp_path):
     environment = "{name: web, image: a, env: [{name: %s}, {name: %s}]}"
-    hook = manifest("Job", "hook", "  annotations: {helm.sh/hook: pre-upgrade}\n"
-                    "spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: %s}]}}}", "batch/v1")
+    hook = manifest(
+        "Job",
+        "hook",
+        "  annotations: {helm.sh/hook: pre-upgrade}\n"
+        "spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: %s}]}}}",
+        "batch/v1",
+    )
     versions = {
         "image": (deployment(), deployment("{name: log, image: log}, {name: web, image: 'web:2'}")),
         "scaled": (deployment(), deployment(spec="replicas: 2")),
         "selector": (deployment(), deployment(app="other")),
         "order": (deployment(environment % ("A", "B")), deployment(environment % ("B", "A"))),
         "typo": (deployment(), deployment(spec="replica: 2")),
-        "manual": tuple(deployment(f"{{name: a, image: {image}}}", "updateStrategy: {type: OnDelete}", kind="DaemonSet")
-                        for image in "ab"),
+        "manual": tuple(
+            deployment(f"{{name: a, image: {image}}}", "updateStrategy: {type: OnDelete}", kind="DaemonSet")
+            for image in "ab"
+        ),
     }
-    old, new = ({f"{name}.yaml": pair[index].replace("name: web\n", f"name: {name}\n") for name, pair in versions.items()}
-                for index in (0, 1))
-    gone = {"claim.yaml": CLAIM, "crd.yaml": boat_definition(2), "shop.yaml": manifest("Namespace", "shop"),
-            "map.yaml": manifest("ConfigMap", "a")}
-    change = Change(tmp_path, {**old, **gone, "hook.yaml": hook % "a"},
-                    {**new, **dict.fromkeys(gone), "hook.yaml": hook % "b", "service.yaml": service(port=80000)})
+    old, new = (
+        {f"{name}.yaml": pair[index].replace("name: web\n", f"name: {name}\n") for name, pair in versions.items()}
+        for index in (0, 1)
+    )
+    gone = {
+        "claim.yaml": CLAIM,
+        "crd.yaml": boat_definition(2),
+        "shop.yaml": manifest("Namespace", "shop"),
+        "map.yaml": manifest("ConfigMap", "a"),
+    }
+    change = Change(
+        tmp_path,
+        {**old, **gone, "hook.yaml": hook % "a"},
+        {**new, **dict.fromkeys(gone), "hook.yaml": hook % "b", "service.yaml": service(port=80000)},
+    )
     assert change.objects() == [
         "added Service web: !rejected",
         "changed DaemonSet manual: spec.template.spec.containers[name=a].image",
@@ -109,13 +161,23 @@ def test_what_a_reviewer_must_not_miss_is_marked(tmp_path):
 def test_the_text_of_a_change_to_a_base(tmp_path):
     lines = "".join(f"    line {number}\n" for number in range(8))
     settings = manifest("ConfigMap", "settings", "data:\n  app.conf: |\n" + lines)
-    change = Change(tmp_path, {
-        "base/kustomization.yaml": "resources: [web.yaml, map.yaml]", "base/web.yaml": deployment(),
-        "base/map.yaml": settings,
-        **{f"{name}/kustomization.yaml": "resources: [../base]" for name in ("live", "test")},
-    }, {"base/web.yaml": deployment("{name: web, image: 'web:2'}"), "base/map.yaml": settings.replace("line 6", "new")})
+    change = Change(
+        tmp_path,
+        {
+            "base/kustomization.yaml": "resources: [web.yaml, map.yaml]",
+            "base/web.yaml": deployment(),
+            "base/map.yaml": settings,
+            **{f"{name}/kustomization.yaml": "resources: [../base]" for name in ("live", "test")},
+        },
+        {
+            "base/web.yaml": deployment("{name: web, image: 'web:2'}"),
+            "base/map.yaml": settings.replace("line 6", "new"),
+        },
+    )
     done = change.diff()
-    assert done.stdout == """\
+    assert (
+        done.stdout
+        == """\
 === ./live
 === ./test
 ~ ConfigMap settings (./base/map.yaml)
@@ -131,6 +193,7 @@ def test_the_text_of_a_change_to_a_base(tmp_path):
 -   spec.template.spec.containers[name=web].image: "web:1"
 +   spec.template.spec.containers[name=web].image: "web:2"
 """
+    )
     assert done.stderr == "0 added, 4 changed, 0 removed in 2 units; 2 restarts\n"
     for previous in ("../old", "../old/live"):
         (tmp_path / "old/.git").mkdir(exist_ok=True)
@@ -142,36 +205,62 @@ def test_each_release_is_compared_with_itself(tmp_path):
         return application("web", "web", f"{{valueFiles: [values-{name}.yaml]}}")
 
     secret = manifest("Secret", "key", "stringData: {key: {{ randAlphaNum 20 }} }")
-    change = Change(tmp_path, {
-        **chart("web", service=service(port="{{ .Values.port }}"), claim=CLAIM, secret=secret),
-        **{f"web/values-{name}.yaml": "port: 80" for name in ("live", "old", "same")},
-        **{f"argocd/{name}/web.yaml": app(name) for name in ("live", "old", "same")},
-    }, {
-        "web/values-live.yaml": "port: 81", "web/values-same.yaml": "port: 80 # comment", "argocd/old/web.yaml": None,
-        "argocd/new/web.yaml": app("new"), "web/values-new.yaml": "port: 80",
-    })
+    change = Change(
+        tmp_path,
+        {
+            **chart("web", service=service(port="{{ .Values.port }}"), claim=CLAIM, secret=secret),
+            **{f"web/values-{name}.yaml": "port: 80" for name in ("live", "old", "same")},
+            **{f"argocd/{name}/web.yaml": app(name) for name in ("live", "old", "same")},
+        },
+        {
+            "web/values-live.yaml": "port: 81",
+            "web/values-same.yaml": "port: 80 # comment",
+            "argocd/old/web.yaml": None,
+            "argocd/new/web.yaml": app("new"),
+            "web/values-new.yaml": "port: 80",
+        },
+    )
     assert change.objects("web") == [
-        "added PersistentVolumeClaim data:", "added Secret key:", "added Service web:",
+        "added PersistentVolumeClaim data:",
+        "added Secret key:",
+        "added Service web:",
         "changed Service web: spec.ports[port=80,protocol=TCP] spec.ports[port=81,protocol=TCP]",
-        "removed PersistentVolumeClaim data: !deletion", "removed Secret key:", "removed Service web:",
+        "removed PersistentVolumeClaim data: !deletion",
+        "removed Secret key:",
+        "removed Service web:",
     ]
 
 
 def test_what_does_not_render_is_named_and_not_removed(tmp_path):
-    old = {**chart("web", claim=CLAIM), **chart("root", web=application("web", "web")), "a/claim.yaml": CLAIM,
-           "b/service.yaml": service()}
-    change = Change(tmp_path, old, {
-        "root/templates/web.yaml": application("web", "web") + "{{ end }}", "a/claim.yaml": CLAIM + " b: [",
-        "b/service.yaml": service("other")})
+    old = {
+        **chart("web", claim=CLAIM),
+        **chart("root", web=application("web", "web")),
+        "a/claim.yaml": CLAIM,
+        "b/service.yaml": service(),
+    }
+    change = Change(
+        tmp_path,
+        old,
+        {
+            "root/templates/web.yaml": application("web", "web") + "{{ end }}",
+            "a/claim.yaml": CLAIM + " b: [",
+            "b/service.yaml": service("other"),
+        },
+    )
     assert change.objects(status=65) == ["added Service other:", "removed Service web:"]
     assert sorted(one["file"] for one in change.report["notCompared"]) == [
-        "./a/claim.yaml", "./root/templates/web.yaml", "./web/Chart.yaml"]
+        "./a/claim.yaml",
+        "./root/templates/web.yaml",
+        "./web/Chart.yaml",
+    ]
 
 
 @pytest.mark.parametrize("output", ["text", "markdown", "json"])
 def test_secrets_stay_hidden_and_text_stays_text(tmp_path, output):
     def files(word):
-        secret = manifest("Secret", "key", f"  annotations: {{copy: {word}}}\nstringData: {{{word[:3]}: {word}, a: {word}}}")
+        secret = manifest(
+            "Secret", "key", f"  annotations: {{copy: {word}}}\nstringData: {{{word[:3]}: {word}, a: {word}}}"
+        )
         text = json.dumps(f"{word[:3]}\n```\n::error::<b>@team</b>\x1b[2J")
         return {
             "secret.yaml": secret,
@@ -194,11 +283,22 @@ def test_secrets_stay_hidden_and_text_stays_text(tmp_path, output):
 
 
 def test_a_revision_is_compared_with_the_working_tree(tmp_path):
-    change = Change(tmp_path, {
-        ".gitattributes": "* export-ignore", **chart("web"), "gone/claim.yaml": CLAIM,
-        "argocd/web.yaml": application("web", "web", "{values: 'port: 81'}")}, {})
+    change = Change(
+        tmp_path,
+        {
+            ".gitattributes": "* export-ignore",
+            **chart("web"),
+            "gone/claim.yaml": CLAIM,
+            "argocd/web.yaml": application("web", "web", "{values: 'port: 81'}"),
+        },
+        {},
+    )
     (change.root / ".git/HEAD").unlink()
-    for words in (["init", "-q"], ["add", "."], ["-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "-qma"]):
+    for words in (
+        ["init", "-q"],
+        ["add", "."],
+        ["-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "-qma"],
+    ):
         subprocess.run(["git", *words], cwd=change.root, check=True, env={"PATH": os.environ["PATH"]})
     assert change.objects("--base", "HEAD", status=0) == []
     write(change.root, {"argocd/web.yaml": application("web", "web", "{values: 'port: 82'}")})
@@ -209,7 +309,11 @@ def test_a_revision_is_compared_with_the_working_tree(tmp_path):
     assert change.objects("--base", "HEAD") == ["changed Application web: spec.source.helm.values", ports, claim]
     assert change.objects("web", "--base", "HEAD") == [ports]
     assert change.objects("gone", "--base", "HEAD") == [claim]
-    for words, status in [(["--base", "unknown"], 64), (["--base", "HEAD", "--previous", "."], 64),
-                          (["--previous", "nowhere"], 66), (["nowhere", "--base", "HEAD"], 66)]:
+    for words, status in [
+        (["--base", "unknown"], 64),
+        (["--base", "HEAD", "--previous", "."], 64),
+        (["--previous", "nowhere"], 66),
+        (["nowhere", "--base", "HEAD"], 66),
+    ]:
         done = change.diff(*words)
         assert done.returncode == status and len(done.stderr.splitlines()) == 1, done.stderr

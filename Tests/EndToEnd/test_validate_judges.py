@@ -12,7 +12,10 @@ from repositories import RENDERERS, Repository, chart, manifest, needs_renderers
 
 pytestmark = needs_renderers
 
-DEPLOYMENT = manifest("Deployment", "web", """\
+DEPLOYMENT = manifest(
+    "Deployment",
+    "web",
+    """\
 spec:
   selector: {matchLabels: {app: web}}
   template:
@@ -20,10 +23,12 @@ spec:
     spec:
       containers:
       - name: web
-        image: web:1""", "apps/v1")
+        image: web:1""",
+    "apps/v1",
+)
 KUSTOMIZATION = {
     "top/kustomization.yaml": "resources:\n- ../base\ncomponents:\n- ../part\npatches:\n- path: patch.yaml\n"
-                              "configMapGenerator:\n- name: settings\n  envs:\n  - settings.env\n",
+    "configMapGenerator:\n- name: settings\n  envs:\n  - settings.env\n",
     "top/patch.yaml": manifest("Deployment", "web", "spec:\n  replicas: 2", "apps/v1"),
     "top/settings.env": "MODE=fast\n",
     "base/kustomization.yaml": "resources:\n- web.yaml\n- service.yaml\n",
@@ -32,9 +37,13 @@ KUSTOMIZATION = {
     "part/kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\nnamePrefix: a-\n",
 }
 CHART = {
-    **chart("top", "service:\n  name: web\n  port: 80\n",
-            service="{{- if .Values.service }}\n" + service('{{ include "name" . }}', "{{ .Values.service.port }}")
-            + "{{- end }}\n"),
+    **chart(
+        "top",
+        "service:\n  name: web\n  port: 80\n",
+        service="{{- if .Values.service }}\n"
+        + service('{{ include "name" . }}', "{{ .Values.service.port }}")
+        + "{{- end }}\n",
+    ),
     "top/templates/_name.tpl": '{{- define "name" -}}\n{{ required "set it" .Values.service.name }}\n{{- end }}\n',
     "top/live.yaml": "service:\n  port: 8000\n",
 }
@@ -57,7 +66,7 @@ def mutants(sample):
         for number, line in enumerate(lines):
             for name, change in LINE_MISTAKES.items():
                 if change(line) != line:
-                    changed = "".join([*lines[:number], change(line), *lines[number + 1:]])
+                    changed = "".join([*lines[:number], change(line), *lines[number + 1 :]])
                     yield f"{name} {file}:{number + 1}", file, {**sample, file: changed}
         yield f"empty {file}", file, {**sample, file: ""}
         yield f"list {file}", file, {**sample, file: "- a\n"}
@@ -77,25 +86,36 @@ def is_yaml(text):
         return False
 
 
-@pytest.mark.parametrize("sample, command", [
-    (KUSTOMIZATION, ["kustomize", "build", "top"]),
-    (CHART, ["helm", "template", "release", "top", "--values", "top/live.yaml"]),
-], ids=["kustomize", "helm"])
+@pytest.mark.parametrize(
+    "sample, command",
+    [
+        (KUSTOMIZATION, ["kustomize", "build", "top"]),
+        (CHART, ["helm", "template", "release", "top", "--values", "top/live.yaml"]),
+    ],
+    ids=["kustomize", "helm"],
+)
 def test_validate_fails_exactly_when_the_tool_does(tmp_path, sample, command):
     cases = list(mutants(sample))
     if os.environ.get("MARTLET_SEEDS") != "all":
         of_lines = [case for case in cases if case[0].split()[0] in LINE_MISTAKES]
         cases = [case for case in cases if case not in of_lines] + random.Random(1).sample(of_lines, 25)
     cases.append(("nothing", "", sample))
-    repository = Repository(tmp_path, {
-        f"m{number}/{name}": text for number, (_, _, files) in enumerate(cases) for name, text in files.items()})
+    repository = Repository(
+        tmp_path,
+        {f"m{number}/{name}": text for number, (_, _, files) in enumerate(cases) for name, text in files.items()},
+    )
     if sample is CHART:
         write(repository.root, {".martlet.yaml": "charts: [{path: m*/top, values: m*/top/live.yaml}]"})
     # What the tool builds must still be valid, which its output decides without any rendering.
     built = {}
     for number in range(len(cases)):
-        done = subprocess.run([RENDERERS / command[0], *command[1:]], cwd=repository.root / f"m{number}",
-                              capture_output=True, text=True, env={"HOME": tmp_path})
+        done = subprocess.run(
+            [RENDERERS / command[0], *command[1:]],
+            cwd=repository.root / f"m{number}",
+            capture_output=True,
+            text=True,
+            env={"HOME": tmp_path},
+        )
         built[number] = done.returncode == 0
         if built[number]:
             write(tmp_path / "output", {f"m{number}/all.yaml": done.stdout})
@@ -117,26 +137,40 @@ def test_validate_fails_exactly_when_the_tool_does(tmp_path, sample, command):
         else:
             # A valid file may contradict another one, and either is then at fault.
             is_alone_at_fault = (
-                file not in files or mistake.startswith("move") or "{{" not in sample[file] and not is_yaml(files[file]))
+                file not in files or mistake.startswith("move") or "{{" not in sample[file] and not is_yaml(files[file])
+            )
             name = file if file.endswith("kustomization.yaml") and file in files else file.split("/")[-1]
             if file not in files and "{{" in sample[file] or file == "top/values.yaml" and file not in files:
                 is_alone_at_fault = False
-            agrees = bool(found) and (not is_alone_at_fault or any(name in one["file"] + one["message"] for one in found))
+            agrees = bool(found) and (
+                not is_alone_at_fault or any(name in one["file"] + one["message"] for one in found)
+            )
         if not agrees:
             disagreements.append(f"{mistake}: built={built[number]} {[(one['file'], one['message']) for one in found]}")
     assert not disagreements, "\n".join(disagreements)
 
 
 def test_an_incomplete_resource_is_named(tmp_path):
-    files = {"kustomization.yaml": "resources: [a.yaml]", "a.yaml": service() + "---\nkind: Secret\nmetadata: {name: a}"}
+    files = {
+        "kustomization.yaml": "resources: [a.yaml]",
+        "a.yaml": service() + "---\nkind: Secret\nmetadata: {name: a}",
+    }
     assert Repository(tmp_path, files).findings(".") == ["a.yaml:10 not-a-manifest"]
 
 
-@pytest.mark.parametrize("other, is_allowed", [
-    (manifest("Kustomization", "a", "spec: {path: ./web}", "kustomize.toolkit.fluxcd.io/v1"), True),
-    (manifest("Kustomization", "a", "spec: {path: ./cluster}", "kustomize.toolkit.fluxcd.io/v1"), False),
-    (manifest("ConfigMap", "argocd-cm", "data: {kustomize.buildOptions: --load-restrictor LoadRestrictionsNone}"), True),
-])
+@pytest.mark.parametrize(
+    "other, is_allowed",
+    [
+        (manifest("Kustomization", "a", "spec: {path: ./web}", "kustomize.toolkit.fluxcd.io/v1"), True),
+        (manifest("Kustomization", "a", "spec: {path: ./cluster}", "kustomize.toolkit.fluxcd.io/v1"), False),
+        (
+            manifest(
+                "ConfigMap", "argocd-cm", "data: {kustomize.buildOptions: --load-restrictor LoadRestrictionsNone}"
+            ),
+            True,
+        ),
+    ],
+)
 def test_flux_and_a_flag_allow_a_file_outside_the_kustomization(tmp_path, other, is_allowed):
     files = {"web/kustomization.yaml": "resources: [../a.yaml]", "a.yaml": service(), "cluster/other.yaml": other}
     repository = Repository(tmp_path, files)

@@ -11,7 +11,9 @@ pytestmark = needs_renderers
 
 PORT = "charts/web/templates/service.yaml:7 invalid-value"
 # The API server quotes an invalid name, so this shows what the chart has got.
-ECHO = manifest("ConfigMap", '"{{ .Release.Name }} {{ .Release.Namespace }} {{ .Values.a }} {{ .Values.b }} {{ .Values.c }}"')
+ECHO = manifest(
+    "ConfigMap", '"{{ .Release.Name }} {{ .Release.Namespace }} {{ .Values.a }} {{ .Values.b }} {{ .Values.c }}"'
+)
 
 
 def found(repository, *words):
@@ -35,44 +37,67 @@ def test_an_application_gives_its_values_in_the_order_of_argo(tmp_path):
         "object": "{values: 'a: text', valuesObject: {b: object, c: object}, parameters: [{name: c, value: 'x,y'}]}",
         "other": "{parameters: [{name: a, value: $ARGOCD_APP_NAME}], fileParameters: [{name: b, path: note}]}",
     }
-    repository = Repository(tmp_path, {
-        **chart("charts/web", "{a: a, b: b, c: c}", echo=ECHO),
-        "charts/web/one.yaml": "{a: one, b: one}", "two.yaml": "b: two", "charts/web/note": "file",
-        **{f"argocd/{name}.yaml": application(name, "charts/web", helm) for name, helm in helms.items()},
-    })
+    repository = Repository(
+        tmp_path,
+        {
+            **chart("charts/web", "{a: a, b: b, c: c}", echo=ECHO),
+            "charts/web/one.yaml": "{a: one, b: one}",
+            "two.yaml": "b: two",
+            "charts/web/note": "file",
+            **{f"argocd/{name}.yaml": application(name, "charts/web", helm) for name, helm in helms.items()},
+        },
+    )
     repository.findings(".")
     assert sorted(one["name"] for one in errors(repository)) == [
-        "files shop one two c", "named shop one text c", "object shop a object x,y", "other shop other file c"]
+        "files shop one two c",
+        "named shop one text c",
+        "object shop a object x,y",
+        "other shop other file c",
+    ]
 
 
 def test_a_helm_release_gives_its_values_in_the_order_of_flux(tmp_path):
-    sources = [{"kind": "ConfigMap", "name": "map"}, {"kind": "Secret", "name": "key", "valuesKey": "k", "targetPath": "c"}]
-    repository = Repository(tmp_path, {
-        **chart("charts/web", "{a: a, b: b, c: c}", echo=ECHO),
-        "one.yaml": "b: one",
-        "files/release.yaml": helm_release({"targetNamespace": "shop"}, valuesFiles=["one.yaml"]),
-        "from/kustomization.yaml": "resources: [release.yaml, map.yaml, key.yaml]",
-        "from/release.yaml": helm_release({"valuesFrom": sources, "values": {"b": "inline"}}),
-        "from/map.yaml": manifest("ConfigMap", "map", "data: {values.yaml: '{a: map, b: map}'}"),
-        "from/key.yaml": manifest("Secret", "key", f"data: {{k: {base64.b64encode(b'key').decode()}}}"),
-    })
+    sources = [
+        {"kind": "ConfigMap", "name": "map"},
+        {"kind": "Secret", "name": "key", "valuesKey": "k", "targetPath": "c"},
+    ]
+    repository = Repository(
+        tmp_path,
+        {
+            **chart("charts/web", "{a: a, b: b, c: c}", echo=ECHO),
+            "one.yaml": "b: one",
+            "files/release.yaml": helm_release({"targetNamespace": "shop"}, valuesFiles=["one.yaml"]),
+            "from/kustomization.yaml": "resources: [release.yaml, map.yaml, key.yaml]",
+            "from/release.yaml": helm_release({"valuesFrom": sources, "values": {"b": "inline"}}),
+            "from/map.yaml": manifest("ConfigMap", "map", "data: {values.yaml: '{a: map, b: map}'}"),
+            "from/key.yaml": manifest("Secret", "key", f"data: {{k: {base64.b64encode(b'key').decode()}}}"),
+        },
+    )
     repository.findings(".")
     assert sorted(one["name"] for one in errors(repository)) == ["front flux map inline key", "shop-front shop  one "]
 
 
 def test_defaults_that_nobody_deploys_are_not_checked_and_a_finding_appears_once(tmp_path):
-    repository = Repository(tmp_path, {
-        **chart("charts/web", "port: 0"),
-        "charts/web/values-live.yaml": "port: 8000",
-        **{f"argocd/{name}.yaml": application(name, "charts/web", "{valueFiles: [values-live.yaml]}") for name in "abc"},
-    })
+    repository = Repository(
+        tmp_path,
+        {
+            **chart("charts/web", "port: 0"),
+            "charts/web/values-live.yaml": "port: 8000",
+            **{
+                f"argocd/{name}.yaml": application(name, "charts/web", "{valueFiles: [values-live.yaml]}")
+                for name in "abc"
+            },
+        },
+    )
     assert found(repository, ".") == found(repository, "charts") == []
     write(repository.root, {"charts/web/values-live.yaml": "port: 80000"})
     for words in (["charts"], ["--changed", "charts/web/values-live.yaml"], ["."]):
         assert found(repository, *words) == [PORT]
     title = "./charts/web with ./charts/web/values-live.yaml, as Application a of ./argocd/a.yaml"
     assert [(one["unit"], one["otherUnits"]) for one in errors(repository)] == [(title, 2)]
-    assert found(repository, "--changed", "argocd/b.yaml") == [PORT] and "Application b" in errors(repository)[0]["unit"]
+    assert (
+        found(repository, "--changed", "argocd/b.yaml") == [PORT] and "Application b" in errors(repository)[0]["unit"]
+    )
     (repository.root / "charts/web/values-live.yaml").unlink()
     for paths in (".", "charts", "argocd"):
         assert found(repository, paths) == [f"argocd/{name}.yaml:10 missing-path" for name in "abc"]
@@ -80,16 +105,22 @@ def test_defaults_that_nobody_deploys_are_not_checked_and_a_finding_appears_once
 
 def test_rendered_applications_deploy_charts_for_each_environment(tmp_path):
     helm = '{valueFiles: ["values-{{ .Values.name }}.yaml"]}'
-    repository = Repository(tmp_path, {
-        **chart("charts/web", "port: 0"),
-        "charts/web/values-live.yaml": "port: 80",
-        "charts/web/values-test.yaml": "port: 80000",
-        **chart("root", "name: ''", web=application("web", "charts/web", helm), own=application("root", "root", helm)),
-        **{f"root/values-{name}.yaml": f"name: {name}" for name in ("live", "test")},
-    })
+    repository = Repository(
+        tmp_path,
+        {
+            **chart("charts/web", "port: 0"),
+            "charts/web/values-live.yaml": "port: 80",
+            "charts/web/values-test.yaml": "port: 80000",
+            **chart(
+                "root", "name: ''", web=application("web", "charts/web", helm), own=application("root", "root", helm)
+            ),
+            **{f"root/values-{name}.yaml": f"name: {name}" for name in ("live", "test")},
+        },
+    )
     assert found(repository, ".") == [PORT]
     assert errors(repository)[0]["unit"].endswith("as Application web of ./root with ./root/values-test.yaml")
     assert found(repository, "--changed", "charts/web/values-live.yaml", "root/values-live.yaml") == []
+    assert found(repository, "--changed", "root/templates/web.yaml") == [PORT]
     write(repository.root, {".martlet.yaml": "charts: [{path: root, values: root/values-live.yaml}]"})
     assert found(repository, ".") == []
 
@@ -113,22 +144,33 @@ def test_the_values_of_a_second_source(tmp_path):
         spec = {"sources": [{"repoURL": own["repoURL"], **source, "helm": helm}, own]}
         return manifest("Application", name, f"spec: {json.dumps(spec)}", "argoproj.io/v1alpha1")
 
-    repository = Repository(tmp_path, {
-        **chart("charts/web"),
-        "argocd/web.yaml": sources("web", {"path": "charts/web"}), "live/web.yaml": "port: 80000",
-        "argocd/broken.yaml": sources("broken", {"chart": "remote"}), "live/broken.yaml": "a: 1\n b: 2",
-        "argocd/gone.yaml": sources("gone", {"chart": "remote"}),
-    })
+    repository = Repository(
+        tmp_path,
+        {
+            **chart("charts/web"),
+            "argocd/web.yaml": sources("web", {"path": "charts/web"}),
+            "live/web.yaml": "port: 80000",
+            "argocd/broken.yaml": sources("broken", {"chart": "remote"}),
+            "live/broken.yaml": "a: 1\n b: 2",
+            "argocd/gone.yaml": sources("gone", {"chart": "remote"}),
+        },
+    )
     assert found(repository, ".") == ["argocd/gone.yaml:5 missing-path", PORT, "live/broken.yaml:2 syntax"]
 
 
 def test_the_setting_takes_patterns(tmp_path):
-    repository = Repository(tmp_path, {
-        ".martlet.yaml": "charts: [{path: charts/*, values: [common.yaml, '**/lint/*.yaml']}]",
-        "common.yaml": "port: 80",
-        **chart("charts/db", "port: 0"), "charts/db/lint/good.yaml": "other: 1",
-        **chart("charts/web", "port: 0"), "charts/web/lint/good.yaml": "port: 1", "charts/web/lint/bad.yaml": "port: -1",
-    })
+    repository = Repository(
+        tmp_path,
+        {
+            ".martlet.yaml": "charts: [{path: charts/*, values: [common.yaml, '**/lint/*.yaml']}]",
+            "common.yaml": "port: 80",
+            **chart("charts/db", "port: 0"),
+            "charts/db/lint/good.yaml": "other: 1",
+            **chart("charts/web", "port: 0"),
+            "charts/web/lint/good.yaml": "port: 1",
+            "charts/web/lint/bad.yaml": "port: -1",
+        },
+    )
     assert found(repository, ".") == [PORT] and repository.report["objects"] == 3
     for pattern in ("gone/*.yaml", "../*"):
         write(repository.root, {".martlet.yaml": f"charts: [{{path: charts/web, values: '{pattern}'}}]"})
@@ -141,14 +183,21 @@ def test_every_values_file_is_parsed(tmp_path, name):
     repository = Repository(tmp_path, {**chart("charts/web"), name: "port: 1\nport: 2"})
     assert found(repository, ".") == [f"{name}:2 duplicate-field?"]
     write(repository.root, {name: "port: 1\n host: a"})
-    assert found(repository, ".") == [f"{name}:2 " + ("build-failed" if name == "charts/web/values.yaml" else "syntax?")]
+    assert found(repository, ".") == [
+        f"{name}:2 " + ("build-failed" if name == "charts/web/values.yaml" else "syntax?")
+    ]
 
 
 def test_a_repeated_key_in_a_kustomization_or_a_chart_is_reported(tmp_path):
-    repository = Repository(tmp_path, {
-        **chart("web"), "web/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\nversion: 2.0.0",
-        "app/kustomization.yaml": "resources: [a.yaml]\nnamePrefix: a\nnamePrefix: b", "app/a.yaml": service(),
-    })
+    repository = Repository(
+        tmp_path,
+        {
+            **chart("web"),
+            "web/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\nversion: 2.0.0",
+            "app/kustomization.yaml": "resources: [a.yaml]\nnamePrefix: a\nnamePrefix: b",
+            "app/a.yaml": service(),
+        },
+    )
     assert found(repository, ".") == ["app/kustomization.yaml:3 duplicate-field?", "web/Chart.yaml:4 duplicate-field?"]
 
 
@@ -162,7 +211,8 @@ def test_a_changed_file_that_leads_to_no_object_is_named(tmp_path):
     repository = Repository(tmp_path, {**chart("web"), **needy, **unchecked, "mkdocs.yml": "site_name: a"})
     words = ["--changed", *unchecked, "web/values.yaml", "web/templates/service.yaml", "mkdocs.yml"]
     assert found(repository, *words) == sorted(
-        ["needy/Chart.yaml:1 not-rendered?", *(f"{name}:1 unchecked-file?" for name in unchecked)])
+        ["needy/Chart.yaml:1 not-rendered?", *(f"{name}:1 unchecked-file?" for name in unchecked)]
+    )
     assert "skipped ./mkdocs.yml" in repository.run(*words).stderr
     assert repository.run("--changed", "web/values-live.yaml", "--fail-on-unchecked").returncode == 1
 
@@ -170,4 +220,7 @@ def test_a_changed_file_that_leads_to_no_object_is_named(tmp_path):
 def test_the_responses_in_tests_are_skipped(tmp_path):
     response = service(port=80000).replace("  name: web", "  name: web\n  uid: 1a")
     files = {"tests/data/a.yaml": response, "tests/data/b.yaml": service("b", 80000), "live/a.yaml": response}
-    assert found(Repository(tmp_path, files), ".") == ["live/a.yaml:8 invalid-value", "tests/data/b.yaml:7 invalid-value"]
+    assert found(Repository(tmp_path, files), ".") == [
+        "live/a.yaml:8 invalid-value",
+        "tests/data/b.yaml:7 invalid-value",
+    ]

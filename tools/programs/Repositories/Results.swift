@@ -125,7 +125,7 @@ package struct Results {
             }
             let place = Place(
                 file: file, template: verdict.origin.template,
-                finding: isOfTemplate ? Self.withoutIndices(finding) : finding)
+                finding: isOfTemplate ? Self.generalized(finding) : finding)
             if finding.rule != .missingSchema, let first = reported[place] {
                 if reported[place]?.units.insert(verdict.unit).inserted == true {
                     kept[first.verdict].findings[first.finding].otherUnitCount += 1
@@ -140,14 +140,16 @@ package struct Results {
         if result.identity != nil || !result.findings.isEmpty { kept.append(result) }
     }
 
-    private static func withoutIndices(_ finding: Finding) -> Finding {
+    /// Removes what differs between the releases and the objects of one line.
+    private static func generalized(_ finding: Finding) -> Finding {
         func plain(_ text: String) -> String {
             text.split(separator: "[").map { $0.drop(while: \.isNumber) }.joined(separator: "[")
         }
         var general: Finding = finding
         general.field = plain(finding.field)
         general.path = plain(finding.path)
-        general.message = plain(finding.message)
+        // Helm names a subchart's template after each parent. The first line also stands for an unknown one.
+        general.message = finding.rule == .buildFailed && finding.line > 1 ? "" : plain(finding.message)
         return general
     }
 }

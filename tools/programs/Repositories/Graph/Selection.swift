@@ -6,15 +6,24 @@ struct Selection {
     private let changed: [Path]?
     /// The kustomizations and charts that include a changed file.
     private let affected: Set<Path>
+    /// Those of them whose change is not confined to the objects of the changed templates.
+    private let affectedThroughout: Set<Path>
 
     init(_ changed: [Path]?, _ graphs: [IncludeGraph]) {
         self.changed = changed
         affected = changed.map { paths in Set(graphs.flatMap { $0.affected(by: paths) }) } ?? []
+        let others: [Path] = changed?.filter { !Chart.isTemplate($0) || $0.mentions("define ") } ?? []
+        affectedThroughout = Set(graphs.flatMap { $0.includers(of: others) })
     }
 
     func has(_ file: Path) -> Bool { changed?.contains { $0.contains(file) } ?? true }
 
-    func has(_ unit: Unit) -> Bool {
+    func has(_ unit: Unit) -> Bool { has(unit, among: affected) }
+
+    /// Whether any object of the unit may have changed, and not only those of a changed template.
+    func hasAll(of unit: Unit) -> Bool { has(unit, among: unit.chart == nil ? affected : affectedThroughout) }
+
+    private func has(_ unit: Unit, among affected: Set<Path>) -> Bool {
         guard let changed, !unit.isNamed, !affected.contains(unit.file), !has(unit.directory) else { return true }
         guard unit.needsRendering else {
             return changed.contains { $0.parent == unit.directory }

@@ -21,6 +21,8 @@ struct ReleaseSearch {
     private var found: Set<Found> = []
     /// The units that were given to the renderer, or cannot be.
     private var attempted: Set<Unit.ID> = []
+    /// The releases whose Application or HelmRelease may have changed.
+    private var redefined: Set<Unit.ID> = []
     private var traits: [Path: ChartTraits] = [:]
     /// What Flux and Argo CD deploy, also from other revisions or with generators.
     private var deployedPaths: Set<Path> = []
@@ -130,9 +132,13 @@ struct ReleaseSearch {
         unit.ancestors = parent.ancestors + [parent.id]
         unit.deployer = parent.deployer ?? Unit.Deployer(path: source, values: parent.release?.values ?? [])
         unit.files = units.first { $0.file == chart.file }?.files ?? []
-        let readsNeighbors: Bool = parent.needsRendering || manifest.outline?["spec"]?["valuesFrom"] != nil
-        let isRedefined: Bool = readsNeighbors ? parent.isSelected : selection.has(file)
-        unit.isSelected = isRedefined || selection.has(unit)
+        let mayDiffer: Bool =
+            manifest.outline?["spec"]?["valuesFrom"] != nil
+            ? parent.isSelected
+            : selection.has(file)
+                || parent.needsRendering && (redefined.contains(parent.id) || selection.hasAll(of: parent))
+        if mayDiffer { redefined.insert(unit.id) }
+        unit.isSelected = mayDiffer || selection.has(unit)
         unit.isOutside = !renderer.names.directories.contains { $0.contains(chart.directory) }
         if !deployed.problems.isEmpty {
             attempted.insert(unit.id)
