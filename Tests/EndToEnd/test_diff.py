@@ -144,8 +144,8 @@ def test_what_a_reviewer_must_not_miss_is_marked(tmp_path):
     assert change.objects() == [
         "added Service web: !rejected",
         "changed DaemonSet manual: spec.template.spec.containers[name=a].image",
-        "changed Deployment image: spec.template.spec.containers[name=log] spec.template.spec.containers[name=web].image"
-        " !restart",
+        "changed Deployment image: spec.template.spec.containers[name=log]"
+        " spec.template.spec.containers[name=web].image !restart",
         "changed Deployment order: spec.template.spec.containers[name=web].env !restart",
         "changed Deployment scaled: spec.replicas",
         "changed Deployment selector: spec.selector.matchLabels.app spec.template.metadata.labels.app !rejected",

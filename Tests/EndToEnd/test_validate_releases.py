@@ -137,6 +137,15 @@ def test_values_that_only_the_cluster_has_excuse_what_is_missing(tmp_path):
     assert found(repository, ".") == ["charts/web/templates/a.yaml:1 build-failed"]
 
 
+def test_a_dependency_that_is_not_downloaded_may_have_a_missing_value(tmp_path):
+    files = chart("charts/web", "db: {}", service=service(port="{{ .Values.db.port | default 0 }}"))
+    files["charts/web/Chart.yaml"] += "dependencies: [{name: db, version: 1.0.0, repository: 'oci://example.invalid'}]"
+    repository = Repository(tmp_path, files)
+    assert found(repository, ".") == ["charts/web/Chart.yaml:1 not-rendered?", PORT + "?"]
+    write(repository.root, {"charts/web/values.yaml": "db: {port: 80000}"})
+    assert found(repository, ".") == ["charts/web/Chart.yaml:1 not-rendered?", PORT]
+
+
 def test_the_values_of_a_second_source(tmp_path):
     def sources(name, source):
         own = {"repoURL": "https://example.com/team/repo.git", "ref": "own"}

@@ -215,7 +215,7 @@ package struct RepositoryCheck {
                 explainSchema(&verdict, of: manifest)
                 patches.excuse(&verdict)
                 fragments.excuse(&verdict, of: manifest, in: unit)
-                if let release = unit.release { MissingValues.excuse(&verdict, of: manifest, in: release) }
+                MissingValues.excuse(&verdict, of: manifest, in: unit)
                 verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }
                 verdict.findings += deployments?.findings(about: manifest) ?? []
             }

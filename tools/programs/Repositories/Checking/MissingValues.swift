@@ -9,13 +9,17 @@ enum MissingValues {
     ]
 
     /// Turns the errors that values can repair into warnings.
-    static func excuse(_ verdict: inout Verdict, of manifest: Manifest, in release: Release) {
-        guard release.mayLackValues else { return }
+    static func excuse(_ verdict: inout Verdict, of manifest: Manifest, in unit: Unit) {
+        guard let release = unit.release, !verdict.findings.isEmpty else { return }
+        let template = Path(resolving: manifest.origin.file)
+        guard release.mayLackValues || unit.missingDefaults.contains(where: { template.mentions(".Values.\($0).") })
+        else { return }
         let errors: [Int] = verdict.findings.indices.filter {
             verdict.findings[$0].severity == .error && rules.contains(verdict.findings[$0].rule)
         }
         // The values that are known are meant as they are.
-        guard release.origin == .defaults || errors.contains(where: { isUnset(verdict.findings[$0], in: manifest) })
+        let isUndeployed: Bool = release.origin == .defaults && release.mayLackValues
+        guard isUndeployed || errors.contains(where: { isUnset(verdict.findings[$0], in: manifest) })
         else { return }
         for index in errors {
             verdict.findings[index].severity = .warning

@@ -30,6 +30,9 @@ extension Renderer {
         try stage.write()
         let isIncomplete: Bool = !missing.isEmpty && !permissions.renderersMayDownload
         if isIncomplete {
+            unit.missingDefaults = chart.dependencies.filter { missing.contains($0.text("name")) }.map {
+                $0["alias"]?.asString ?? $0.text("name")
+            }
             let remedy: String = permissions.renderersMayWrite ? ", or pass --allow-network" : ""
             unit.notes.append(
                 .notRendered(

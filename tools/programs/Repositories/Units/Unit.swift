@@ -42,6 +42,8 @@ struct Unit: Sendable {
     var quotesTool = false
     /// Whether the chart is not rendered because it asks for values.
     var needsValues = false
+    /// The keys of the values whose defaults are in dependencies that are not downloaded.
+    var missingDefaults: [String] = []
     var entries: [ManifestReader.Entry] = []
     /// Findings about the unit and its files, as opposed to its objects.
     var notes: [Verdict] = []
