@@ -287,6 +287,7 @@ def test_an_applied_null_replaces_what_its_manager_has_applied(sequences, is_nul
     for (name, (_, value)), others in itertools.product(shapes.items(), [{}, {"other": "x"}]):
         metadata = {"name": f"{name}-{len(others)}"}
         for applied in value, None:
-            body = {"apiVersion": f"{group}/v1", "kind": "Thing", "metadata": metadata, "spec": {name: applied} | others}
+            body = {"apiVersion": f"{group}/v1", "kind": "Thing", "metadata": metadata}
+            body["spec"] = others | {name: applied}
             theirs, ours = twins.send(Request("PATCH", f"{things}/{metadata['name']}?fieldManager=m", body, APPLY))
             assert (ours.status, ours.body.get("spec")) == (theirs.status, theirs.body.get("spec")), body
