@@ -317,3 +317,60 @@ def test_a_revision_is_compared_with_the_working_tree(tmp_path):
     ]:
         done = change.diff(*words)
         assert done.returncode == status and len(done.stderr.splitlines()) == 1, done.stderr
+
+
+def test_secrets_stay_hidden_in_texts_patches_and_charts(tmp_path):
+    def files(word):
+        texts = {
+            "json": json.dumps({"kind": "Secret", "stringData": {"a": word}}, indent=2),
+            "quoted": f"kind: 'Secret'\ndata: {{a: {word}}}",
+            "store": f"kind: SecretStore\ndata: {word[:3]}SHOWN",
+        }
+        patches = [{"target": {"kind": "Secret"}, "patch": f"- {{op: replace, path: /data/a, value: {word}}}"}]
+        source = {"chart": "./web", "sourceRef": {"kind": "GitRepository", "name": "own"}}
+        release = {"chart": {"spec": source}, "valuesFrom": [{"kind": "Secret", "name": "values"}]}
+        flux = "helm.toolkit.fluxcd.io/v2"
+        return {
+            "plain/texts.yaml": manifest("ConfigMap", "texts", f"data: {json.dumps(texts)}"),
+            "plain/typo.yaml": manifest("secret", "typo", f"stringData: {{a: {word}}}"),
+            "plain/space.yaml": manifest("Secret", "space", f"stringData: {{a:{word}}}"),
+            "plain/patch.yaml": boat(rest=f"spec: {json.dumps({'patches': patches})}"),
+            "flux/values.yaml": manifest("Secret", "values", f"stringData: {{values.yaml: 'key: {word}'}}"),
+            "flux/web.yaml": manifest("HelmRelease", "web", f"spec: {json.dumps(release)}", flux),
+            **chart("web", "key: none", a=manifest("ConfigMap", "a", "data: {url: 'db:{{ .Values.key }}'}")),
+        }
+
+    done = Change(tmp_path, files("oldHIDDEN"), files("newHIDDEN")).diff()
+    assert "HIDDEN" not in done.stdout + done.stderr and "newSHOWN" in done.stdout
+    for path in ("data.json", "data.quoted", "stringData.a", "spec.patches[0].patch", "data.url"):
+        assert f"{path}: (hidden)" in done.stdout
+
+
+def test_a_random_value_hides_no_change(tmp_path):
+    def files(host, password):
+        data = f'data:\n  file: "host={host}\\nid={{{{ randAlpha 20 }}}}"\n  password: {password}'
+        key = manifest("Secret", "key", "stringData: {key: {{ randAlpha 20 }} }")
+        return chart("web", a=manifest("ConfigMap", "a", data), key=key)
+
+    change = Change(tmp_path, files("old", "fixed"), files("new", "{{ randAlpha 20 }}"))
+    assert change.objects() == ["changed ConfigMap a: data.file data.password"]
+    assert [one["reason"] for one in change.report["notCompared"]] == [
+        "data.key of Secret key differs in every rendering"
+    ]
+
+
+@pytest.mark.parametrize("edit", ["pin", "unpin", "remove"])
+def test_a_release_that_is_no_longer_rendered(tmp_path, edit):
+    app = application("web", "web", "{releaseName: web}")
+    pinned = app.replace("    path:", "    targetRevision: v1.0\n    path:")
+    old = {**chart("web", claim=CLAIM.replace("name: data", "name: {{ .Release.Name }}")), "argocd/web.yaml": app}
+    old["argocd/other.yaml"] = application("other", "argocd", "null")
+    if edit == "remove":
+        change = Change(tmp_path, old, {"web/Chart.yaml": None})
+        assert change.objects() == ["removed PersistentVolumeClaim web: !deletion"]
+        assert "argocd/web.yaml:9 missing-path" in change.findings("--changed", "web/Chart.yaml")
+        return
+    before, after = (app, pinned) if edit == "pin" else (pinned, app)
+    change = Change(tmp_path, {**old, "argocd/web.yaml": before}, {"argocd/web.yaml": after})
+    assert change.objects() == ["changed Application web: spec.source.targetRevision"]
+    assert ["another revision" in one["reason"] for one in change.report["notCompared"]] == [True]

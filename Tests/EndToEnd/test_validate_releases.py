@@ -233,3 +233,35 @@ def test_the_responses_in_tests_are_skipped(tmp_path):
         "live/a.yaml:8 invalid-value",
         "tests/data/b.yaml:7 invalid-value",
     ]
+
+
+def test_patterns_of_values_files_are_expanded_in_order(tmp_path):
+    files = {
+        **chart("charts/web"),
+        "env/a.yaml": "port: 81",
+        "env/b.yaml": "port: 99999",
+        "argocd/web.yaml": application("web", "charts/web", "{valueFiles: ['../../env/*.yaml']}"),
+        "argocd/none.yaml": application("none", "charts/web", "{valueFiles: ['none-*.yaml']}"),
+    }
+    assert found(Repository(tmp_path, files), ".") == ["argocd/none.yaml:10 missing-path", PORT]
+
+
+@pytest.mark.parametrize("schema", ["{", '{"type": 1}'])
+def test_a_broken_values_schema_is_an_error(tmp_path, schema):
+    repository = Repository(tmp_path, {**chart("web"), "web/values.schema.json": schema})
+    assert found(repository, ".") == ["web/values.schema.json:1 build-failed"]
+
+
+def test_a_broken_base_is_named_and_not_its_overlay(tmp_path):
+    files = {
+        "base/web.yaml": service(),
+        "base/kustomization.yaml": "resources: [web.yaml]\nnamePrefx: a",
+        "live/kustomization.yaml": "resources: [../base]",
+    }
+    assert found(Repository(tmp_path, files), ".") == ["base/kustomization.yaml:1 build-failed"]
+
+
+def test_changed_files_that_are_missing_or_excluded_are_named(tmp_path):
+    repository = Repository(tmp_path, {"web.yaml": service(), ".martlet.yaml": "exclude: [{path: web.yaml}]"})
+    done = repository.run("--changed", "web.yaml", "typo.yaml")
+    assert done.returncode == 0 and "web.yaml, which" in done.stderr and "typo.yaml, which" in done.stderr

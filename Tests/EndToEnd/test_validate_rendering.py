@@ -115,7 +115,7 @@ def test_what_cannot_be_rendered_is_not_checked(tmp_path):
         },
     )
     expected = [
-        "a/kustomization.yaml:1 build-failed",
+        "b/kustomization.yaml:1 build-failed",
         "c/broken.yaml:9 syntax",
         "c/kustomization.yaml:1 build-failed",
         "c/service.yaml:7 invalid-value",
@@ -123,7 +123,8 @@ def test_what_cannot_be_rendered_is_not_checked(tmp_path):
     ]
     assert repository.findings(".") == expected
     assert "set the host" in str(repository.report) and "martlet-render" not in str(repository.report)
-    assert repository.findings(".", path="") == [line.replace("build-failed", "not-rendered?") for line in expected]
+    unrendered = [line.replace("build-failed", "not-rendered?") for line in expected[1:]]
+    assert repository.findings(".", path="") == ["a/kustomization.yaml:1 not-rendered?", *unrendered]
     assert "helm is not on the PATH" in str(repository.report)
     assert repository.findings("chart", "--fail-on-unchecked") == ["chart/Chart.yaml:1 not-rendered"]
 

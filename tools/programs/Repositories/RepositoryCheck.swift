@@ -170,8 +170,7 @@ package struct RepositoryCheck {
                 suggestion: "add it to the resources or patches, or delete it")
             results.add(Verdict(file: repository.names[entry.file], finding))
         }
-        let included: [Path] = (changed ?? []).filter { !options.settings.excludes($0) }
-        let files = ChangedFiles(included, in: repository, reported: results.reportedFiles)
+        let files = ChangedFiles(changed ?? [], in: repository, reported: results.reportedFiles, options.settings)
         for note in files.notes { results.add(note) }
         results.unrelatedFiles = files.unrelated
     }

@@ -17,6 +17,9 @@ package struct FieldChange: Hashable, Sendable {
     /// Whether the values belong to a Secret.
     package let isHidden: Bool
 
+    /// The same change without its values.
+    package var hidden: FieldChange { FieldChange(kind: kind, path: path, old: nil, new: nil, isHidden: true) }
+
     /// Whether the change is at a path such as `spec.template`, or below it.
     package func isWithin(_ outer: String) -> Bool {
         path == outer || path.hasPrefix(outer + ".") || path.hasPrefix(outer + "[")

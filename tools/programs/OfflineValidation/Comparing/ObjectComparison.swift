@@ -14,6 +14,8 @@ struct ObjectComparison {
         func member(_ key: String) -> Place {
             var place: Place = self
             let isPlain: Bool = !key.isEmpty && key.allSatisfy { $0.isLetter || $0.isNumber || "-_".contains($0) }
+            // Without its space, `{key:value}` is one key.
+            let key: String = isHidden && key.contains { ":= ".contains($0) } ? "(hidden)" : key
             place.path += isPlain ? (path.isEmpty ? key : ".\(key)") : "[\(ObjectComparison.json(.string(key)))]"
             place.shape = shape.member(key)
             if case .message = shape, ["template", "initContainers", "webhooks"].contains(key) {
@@ -60,13 +62,14 @@ struct ObjectComparison {
     }
 
     private mutating func compare(_ old: ValueMap, _ new: ValueMap, at place: Place) {
-        let isSecret: Bool = Self.isSecret(old) || Self.isSecret(new)
+        let isSecret: Bool = [old, new].contains(where: SecretValues.isSecret)
         for key in Set((old.entries + new.entries).map(\.key)).sorted() {
             var member: Place = place.member(key)
             if isSecret, key == "metadata" {
                 compareMetadata(ofSecret: old.map(key), new.map(key), at: member)
             } else {
                 if isSecret, !Self.publicKeys.contains(key) { member.isHidden = true }
+                if key == "patch", [old, new].contains(where: SecretValues.isPatch) { member.isHidden = true }
                 compare(old[key], new[key], at: member)
             }
         }
@@ -118,7 +121,7 @@ struct ObjectComparison {
 
     private mutating func add(_ old: Value?, _ new: Value?, at place: Place) {
         let kind: FieldChange.Kind = old == nil ? .added : new == nil ? .removed : .changed
-        let isHidden: Bool = place.isHidden || [old, new].contains { $0.map(Self.hasSecret) == true }
+        let isHidden: Bool = place.isHidden || [old, new].contains { $0.map(SecretValues.areIn) == true }
         changes.append(
             FieldChange(
                 kind: kind, path: place.path, old: isHidden ? nil : old, new: isHidden ? nil : new, isHidden: isHidden))
@@ -136,19 +139,4 @@ struct ObjectComparison {
     }
 
     private static func json(_ value: Value) -> String { String(decoding: value.json, as: UTF8.self) }
-
-    /// Other objects can embed a Secret, such as a HelmRelease in its values. A reference to one has no data.
-    private static func isSecret(_ map: ValueMap) -> Bool {
-        map.text("kind") == "Secret" && ["metadata", "data", "stringData"].contains { map[$0] != nil }
-    }
-
-    private static func hasSecret(_ value: Value) -> Bool {
-        switch value {
-        case .map(let map): isSecret(map) || map.entries.contains { hasSecret($0.value) }
-        case .list(let list): list.contains(where: hasSecret)
-        case .string(let text):
-            text.contains("kind: Secret") && ["data:", "stringData:"].contains { text.contains($0) }
-        default: false
-        }
-    }
 }

@@ -12,12 +12,14 @@ struct ChangedFiles {
     private let units: [Unit]
 
     /// - Parameter reported: The files that already have an error, or a warning that they are not checked.
-    init(_ changed: [Path], in repository: Repository, reported: Set<String>) {
+    init(_ changed: [Path], in repository: Repository, reported: Set<String>, _ settings: RepositorySettings) {
         self.repository = repository
         units = repository.units.filter(\.isSelected)
         let sources: Set<String> = reported.union(units.flatMap { $0.entries.map(\.file) })
         let known = Set(sources.map { Path(resolving: $0) })
-        for file in changed where file.isFile && !known.contains(file) { add(file) }
+        for file in changed where !file.isDirectory && !known.contains(file) {
+            if settings.excludes(file) { unrelated.append(repository.names[file]) } else { add(file) }
+        }
     }
 
     private mutating func add(_ file: Path) {
@@ -27,7 +29,9 @@ struct ChangedFiles {
         }
         let hasError: Bool = users.flatMap(\.notes).flatMap(\.findings).contains { $0.severity == .error }
         let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
-        if repository.remoteValues.contains(file), users.isEmpty {
+        if !file.exists {
+            if users.isEmpty { unrelated.append(repository.names[file]) }
+        } else if repository.remoteValues.contains(file), users.isEmpty {
             warn(file, "only the syntax is checked, because the chart is not in this repository")
         } else if users.isEmpty {
             guard ValuesFiles.has(file) else { return unrelated.append(repository.names[file]) }

@@ -38,14 +38,16 @@ struct ObjectChange: Hashable {
     }
 
     /// Adds the marks of an added or a changed object.
-    mutating func mark(_ manifest: Manifest, errors: [Finding]) {
+    mutating func mark(_ manifest: Manifest, errors: [Finding], hasSecretValues: Bool) {
         let subject: String = kind == .added ? "the object" : "the update"
         marks += errors.map { error in
             // A message can quote a value.
-            let isShown: Bool = identity.kind != "Secret" && !fields.contains(where: \.isHidden)
+            let isShown: Bool =
+                !hasSecretValues && identity.kind.lowercased() != "secret" && !fields.contains(where: \.isHidden)
+            let field = String(error.field.prefix { !"[:= ".contains($0) })
             let reason: String =
                 isShown
-                ? error.message : [error.field, error.rule.summary].filter { !$0.isEmpty }.joined(separator: ": ")
+                ? error.message : [field, error.rule.summary].filter { !$0.isEmpty }.joined(separator: ": ")
             return Mark(kind: .rejected, message: "the server would reject \(subject): \(reason)")
         }
         guard errors.isEmpty, Self.workloads.contains(identity.qualifiedKind),

@@ -15,12 +15,24 @@ struct UnitComparison {
         private(set) var unreadFiles: Set<String> = []
         /// The charts whose releases are known.
         private(set) var deployedCharts: Set<Path> = []
+        /// The charts of this repository that an object installs from another revision or repository.
+        private(set) var foreignCharts: [Release.Origin: Set<Path>] = [:]
+        private let graph: IncludeGraph
 
         init(_ repository: Repository, _ version: Omission.Version, names: PathNames) {
             self.version = version
             self.names = names
             units = repository.units
+            graph = repository.graph
             for unit in units + repository.outsideUnits {
+                if let deployments = repository.deployments(of: unit) {
+                    for manifest in unit.manifests where manifest.identity.isCustom {
+                        let paths: [Path] = deployments.foreignPaths(of: manifest).map {
+                            names.trees?.current($0) ?? $0
+                        }
+                        if !paths.isEmpty { foreignCharts[Release.Origin(manifest), default: []].formUnion(paths) }
+                    }
+                }
                 let problems: [String] = unit.entries.filter { $0.manifest == nil }.map(\.file)
                 if unit.isSelected, !unit.isAsApplied || !problems.isEmpty { failed.insert(id(unit.id)) }
                 unreadFiles.formUnion((problems + (unit.needsRendering ? [] : unit.notes.map(\.origin.file))).map(name))
@@ -29,6 +41,12 @@ struct UnitComparison {
         }
 
         func id(_ own: Unit.ID) -> Unit.ID { names.trees?.current(own) ?? own }
+
+        func title(_ unit: Unit) -> String {
+            let isUnlisted: Bool = !unit.needsRendering && !unit.isNamed && !graph.isApplied(unit)
+            return unit.title(names) + (isUnlisted ? " (files that its kustomization does not list)" : "")
+        }
+
         func name(_ file: String) -> String { names[Path(resolving: file)] }
     }
 
@@ -40,6 +58,8 @@ struct UnitComparison {
     /// The earlier objects that still exist.
     private var kept: Set<PreviousVersions.Position> = []
     private var omissions: [Omission] = []
+    /// The earlier units that were rendered once more, by their indices.
+    private var earlierRepetitions: [Int: Unit] = [:]
 
     init(_ current: Repository, _ previous: PreviousVersions, _ settings: RepositorySettings) {
         renderer = current.renderer
@@ -66,7 +86,7 @@ struct UnitComparison {
         }
         for index in earlier {
             let unit: Unit = old.units[index]
-            changes[old.id(unit.id), default: UnitChange(title: unit.title(old.names))].objects += removals(at: index)
+            changes[old.id(unit.id), default: UnitChange(title: old.title(unit))].objects += removals(at: index)
         }
         let units: [UnitChange] = changes.sorted { ($0.value.title, $0.key.variant) < ($1.value.title, $1.key.variant) }
             .map(\.value).filter { !$0.objects.isEmpty }
@@ -83,11 +103,15 @@ struct UnitComparison {
         omissions += Self.omissions(of: unit, in: side)
         guard unit.isAsApplied else { return false }
         if let counterpart = other.units.first(where: { other.id($0.id) == id }) { return counterpart.isAsApplied }
-        guard unit.ancestors.contains(where: { other.failed.contains(side.id($0)) }) else { return true }
+        let isForeign: Bool = unit.release.flatMap { other.foreignCharts[$0.origin]?.contains(id.directory) } ?? false
+        guard isForeign || unit.ancestors.contains(where: { other.failed.contains(side.id($0)) }) else { return true }
+        let reason: String =
+            isForeign
+            ? "it is deployed from another revision or repository" : "what deploys it cannot be rendered or read"
         omissions.append(
             Omission(
                 version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
-                reason: "what deploys it cannot be rendered or read", isWhole: true))
+                reason: reason, isWhole: !isForeign))
         return false
     }
 
@@ -132,7 +156,7 @@ struct UnitComparison {
         let unit: Unit = new.units[index]
         let earlier: [Int: PreviousVersions.Object] = previous.objects(for: unit)
         kept.formUnion(earlier.values.map(\.position))
-        var change = UnitChange(title: unit.title(new.names))
+        var change = UnitChange(title: new.title(unit))
         let sources: [Unit] = Set(earlier.values.map(\.position.unit)).sorted().map { old.units[$0] }
         change.previousTitles = sources.filter { old.id($0.id) != unit.id }.map { $0.title(old.names) }
         let edited: [(entry: Int, manifest: Manifest)] = unit.entries.enumerated().compactMap { entry, result in
@@ -142,6 +166,7 @@ struct UnitComparison {
             return (entry, manifest)
         }
         guard !edited.isEmpty else { return change }
+        let hasSecretValues: Bool = (sources + [unit]).contains { $0.release?.hasSecretValues == true }
         let verdicts: [Verdict?] = try await check.verdicts(for: unit, at: index)
         for (entry, manifest) in edited {
             let file: String = new.name(manifest.origin.file)
@@ -150,44 +175,74 @@ struct UnitComparison {
             }
             var object = ObjectChange(
                 kind: earlier[entry] == nil ? .added : .changed, identity: identity(of: manifest, in: unit), file: file)
-            if let before = earlier[entry]?.manifest {
-                let again: Manifest? = repetition?.manifests.first { $0.identity == manifest.identity }
-                addFields(to: &object, from: before, to: manifest, again: again, check.validator)
-                guard !object.fields.isEmpty else { continue }
+            if let before = earlier[entry] {
+                try await addFields(to: &object, from: before, to: manifest, repetition: repetition, check.validator)
+                if hasSecretValues { object.fields = object.fields.map(\.hidden) }
+                guard !object.fields.isEmpty else {
+                    omissions += object.randomFields.map {
+                        let reason = "\($0) of \(object.identity.title) differs in every rendering"
+                        return Omission(
+                            version: .current, unit: change.title, file: file, line: 1, reason: reason, isWhole: false)
+                    }
+                    continue
+                }
             }
             let errors: [Finding] = verdict.findings.filter { finding in
                 finding.severity == .error && finding.rule != .missingPath
                     && !settings.excludes(
                         Path(resolving: finding.file ?? file), object: manifest.identity, rule: finding.rule)
             }
-            object.mark(manifest, errors: errors)
+            object.mark(manifest, errors: errors, hasSecretValues: hasSecretValues)
             change.objects.append(object)
         }
         return change
     }
 
     /// Charts generate passwords and certificates, which are no part of the change.
-    private func addFields(
-        to object: inout ObjectChange, from before: Manifest, to after: Manifest, again: Manifest?,
+    private mutating func addFields(
+        to object: inout ObjectChange, from before: PreviousVersions.Object, to after: Manifest, repetition: Unit?,
         _ validator: Validator
-    ) {
+    ) async throws {
         func changes(_ one: Manifest, _ other: Manifest) -> [FieldChange] {
             validator.changes(from: ClusterCheck.withoutSOPS(one), to: ClusterCheck.withoutSOPS(other))
         }
-        let random: [String] = again.map { $0.bytes == after.bytes ? [] : changes(after, $0).map(\.path) } ?? []
-        object.randomFields = random
-        object.fields = changes(before, after).filter { $0.kind != .changed || !random.contains($0.path) }
+        func randomFields(of manifest: Manifest, in repetition: Unit?) -> [FieldChange] {
+            let again: Manifest? = repetition?.manifests.first { $0.identity == manifest.identity }
+            return again.map { $0.bytes == manifest.bytes ? [] : changes(manifest, $0) } ?? []
+        }
+        object.fields = changes(before.manifest, after)
+        let random: [FieldChange] = randomFields(of: after, in: repetition)
+        guard !random.isEmpty else { return }
+        let index: Int = before.position.unit
+        if earlierRepetitions[index] == nil, old.units[index].needsRendering {
+            earlierRepetitions[index] = try await previous.repository.renderer.rendered([old.units[index]]).first
+        }
+        let earlier: [FieldChange] = randomFields(of: before.manifest, in: earlierRepetitions[index])
+        object.randomFields = random.map(\.path)
+        object.fields.removeAll { field in
+            guard field.kind == .changed, let one = earlier.first(where: { $0.path == field.path }),
+                let other = random.first(where: { $0.path == field.path })
+            else { return false }
+            return Self.keptLines(of: one) == Self.keptLines(of: other)
+        }
+    }
+
+    private static func keptLines(of field: FieldChange) -> [Substring] {
+        let after: Set<Substring> = Set(field.new?.asString?.split(separator: "\n") ?? [])
+        return (field.old?.asString?.split(separator: "\n") ?? []).filter(after.contains)
     }
 
     private func removals(at index: Int) -> [ObjectChange] {
         let unit: Unit = old.units[index]
+        // The templates that a removed Chart.yaml leaves behind cannot be read, but their objects are gone.
+        let mayBeUnread: Bool = !unit.isRendered || new.units.contains { $0.isRendered && $0.id == old.id(unit.id) }
         return unit.entries.enumerated().compactMap { entry, result in
             guard let manifest = result.manifest, !kept.contains(PreviousVersions.Position(unit: index, entry: entry))
             else { return nil }
             let file: String = old.name(manifest.origin.file)
             let isForeign: Bool =
                 !unit.isRendered && manifest.identity.isCustom && OtherTools.lacksObjectFields(manifest)
-            guard !isForeign, !new.unreadFiles.contains(file),
+            guard !isForeign, !mayBeUnread || !new.unreadFiles.contains(file),
                 !settings.excludes(Path(resolving: file), object: manifest.identity)
             else { return nil }
             var object = ObjectChange(kind: .removed, identity: identity(of: manifest, in: unit), file: file)

@@ -15,6 +15,8 @@ struct Deployments {
         let source: Source
         let field: String
         let text: String
+        /// Whether the object says that the path has a chart.
+        var isChart = false
     }
 
     static let applicationKind = "Application.argoproj.io"
@@ -73,6 +75,23 @@ struct Deployments {
         Self.entries(of: manifest).filter { own.contains($0.source) || existsHere(path($0)) }.map { path($0).resolved }
     }
 
+    /// Returns the paths that exist here, but that an object takes from another revision or repository.
+    func foreignPaths(of manifest: Manifest) -> [Path] {
+        Self.entries(of: manifest).filter { !own.contains($0.source) }.map(path).filter(existsHere).map(\.resolved)
+    }
+
+    /// Returns the `Chart.yaml` files that an object needs, and that their directories lack.
+    func missingCharts(of manifest: Manifest) -> [(field: String, file: Path)] {
+        Self.entries(of: manifest).compactMap { entry in
+            let directory: Path = path(entry)
+            let file: Path = directory.resolved.appending(Chart.fileName)
+            guard entry.isChart, own.contains(entry.source), existsHere(directory), directory.isDirectory,
+                !file.exists, !file.isInEmptySubmodule
+            else { return nil }
+            return (entry.field, file)
+        }
+    }
+
     /// Returns the directory that a field names, if it has a chart of this repository.
     func chart(at field: String, of manifest: Manifest) -> Path? {
         Self.entries(of: manifest).first { $0.field == field && own.contains($0.source) }.map { path($0).resolved }
@@ -98,7 +117,11 @@ struct Deployments {
             let message = "\(entry.field): \(entry.text) does not exist in this repository"
             return manifest.finding(.missingPath, .error, at: entry.field, message)
         }
-        return values
+        let charts: [Finding] = missingCharts(of: manifest).map { field, file in
+            let message = "\(field): \(file.relative(to: root)) does not exist in this repository"
+            return manifest.finding(.missingPath, .error, at: field, message)
+        }
+        return values + charts
             + Self.entries(of: manifest).compactMap { entry in
                 let path: Path = path(entry)
                 guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.isDirectory,
@@ -145,7 +168,8 @@ struct Deployments {
             node.text.map { Entry(source: .flux(name), field: "\(field).components[\(index)]", text: "\(path)/\($0)") }
         }
         let areOptional: Bool = spec["ignoreMissingComponents"] != nil
-        return [Entry(source: .flux(name), field: "\(field).\(key)", text: path)] + (areOptional ? [] : components)
+        let entry = Entry(source: .flux(name), field: "\(field).\(key)", text: path, isChart: key == "chart")
+        return [entry] + (areOptional ? [] : components)
     }
 
     private static func argo(_ spec: Outline?, at field: String) -> [Entry] {
@@ -155,7 +179,8 @@ struct Deployments {
         return (several.isEmpty ? [("source", spec?["source"])] : several).compactMap { key, node in
             guard let node, node["chart"] == nil, let source = source(node), let path = node["path"]?.text
             else { return nil }
-            return Entry(source: source, field: "\(field).\(key).path", text: path)
+            let isChart: Bool = node["helm"].map { !$0.members.isEmpty } ?? false
+            return Entry(source: source, field: "\(field).\(key).path", text: path, isChart: isChart)
         }
     }
 

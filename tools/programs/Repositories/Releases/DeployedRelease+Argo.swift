@@ -34,8 +34,10 @@ extension DeployedRelease {
     private mutating func addValues(of helm: ValueMap, at field: String) {
         let areOptional: Bool = helm["ignoreMissingValueFiles"] == .bool(true)
         for (index, text) in helm.texts("valueFiles").enumerated() {
-            let found: Path? = file(path(text), at: "\(field).valueFiles[\(index)]", isOptional: areOptional)
-            if let found { release.values.append(found) }
+            for path in paths(matching: text) {
+                let found: Path? = file(path, at: "\(field).valueFiles[\(index)]", isOptional: areOptional)
+                if let found { release.values.append(found) }
+            }
         }
         if let object = helm["valuesObject"], object.asMap != nil {
             release.inlineValues.append(object.json)
@@ -74,6 +76,20 @@ extension DeployedRelease {
             let name: Substring = part.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
             return "\(result)${ARGOCD_\(name)}\(part[name.endIndex...])"
         }
+    }
+
+    /// Argo CD takes the files that match a pattern in the order of their names. Without one, this returns the pattern.
+    private func paths(matching text: String) -> [Path?] {
+        guard let wildcard = text.firstIndex(where: { "*?[".contains($0) }), !text.contains("{{") else {
+            return [path(text)]
+        }
+        let start: String.Index = text[..<wildcard].lastIndex(of: "/").map(text.index(after:)) ?? text.startIndex
+        guard let directory = path(text[..<start] + "."), deployments.root.contains(directory.resolved) else {
+            return [nil]
+        }
+        let files: [Path] = PathPattern(String(text[start...]), in: directory.resolved).matches(in: directory.resolved)
+        let pattern: Path = directory.appending(String(text[start...]))
+        return files.isEmpty ? [pattern] : files.filter(\.isFile).sorted { $0.description < $1.description }
     }
 
     /// A path is relative to the chart, to the repository if it begins with `/`, or to the source that `$NAME` names.

@@ -43,6 +43,7 @@ extension DeployedRelease {
         }
         let key: String = reference["valuesKey"]?.asString ?? "values.yaml"
         guard let source, let text = Self.text(at: key, of: source) else { return release.mayLackValues = true }
+        if source.identity.kind == "Secret" { release.hasSecretValues = true }
         guard let target = reference["targetPath"]?.asString else { return addValues(text, at: field) }
         release.parameters.append(.typed(target, text))
     }

@@ -11,7 +11,7 @@ struct DeployedRelease {
     let deployments: Deployments
 
     init(of chart: Path, by manifest: Manifest, _ deployments: Deployments) {
-        release = Release(chart: chart, origin: .deployment("\(manifest.identity.kind) \(manifest.identity.name)"))
+        release = Release(chart: chart, origin: Release.Origin(manifest))
         self.manifest = manifest
         self.deployments = deployments
     }

@@ -1,3 +1,4 @@
+import Manifests
 import Wire
 
 /// One way to render a chart.
@@ -12,6 +13,8 @@ struct Release: Hashable, Sendable {
         case settings
         /// An object of Argo CD or Flux, such as `Application web`.
         case deployment(String)
+
+        init(_ deployer: Manifest) { self = .deployment("\(deployer.identity.kind) \(deployer.identity.name)") }
     }
 
     enum Parameter: Hashable, Sendable {
@@ -35,6 +38,8 @@ struct Release: Hashable, Sendable {
     var skipsSchema = false
     /// Whether the chart may get further values when it is deployed.
     var mayLackValues = false
+    /// Whether some values come from a Secret, so that any rendered field can have one.
+    var hasSecretValues = false
 
     /// Whether the release is checked only while no deployment of its chart is known.
     var isFallback: Bool { origin == .defaults || origin == .environment }

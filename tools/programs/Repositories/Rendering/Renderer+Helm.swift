@@ -108,6 +108,7 @@ extension Renderer {
         let values: [Path] = (release.values.reversed() + [chart.valuesFile]).filter(\.isFile)
         let named: Path? = values.first { file in message.words.contains { Path(resolving: $0) == file } }
         if let named { return (named, message.yamlLine ?? 1) }
+        if message.isAboutSchema, chart.schemaFile.isFile { return (chart.schemaFile, 1) }
         if message.has("load values.yaml") { return (chart.valuesFile, message.yamlLine ?? 1) }
         return (message.has("specifications of the schema") ? values.first ?? chart.file : chart.file, 1)
     }

@@ -79,7 +79,7 @@ extension Renderer {
             }
         }
         let words: [String] = message.words
-        let inner: Kustomization? = words.lazy.filter { $0.contains("/") }
+        let inner: Kustomization? = words.lazy.filter { $0.contains("/") || message.has("path '\($0)'") }
             .compactMap { word in all.first { $0.directory == Path(resolving: word) } }.first
         let file: Path = (inner ?? all[0]).file
         let named: Kustomization.Reference? = words.lazy.compactMap { word in

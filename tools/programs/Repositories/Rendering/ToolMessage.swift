@@ -65,6 +65,7 @@ struct ToolMessage: Error {
         }
         if has("permission denied", "Permission denied", "operation not permitted") { return .outside }
         if has("requires kubeVersion") { return .version }
+        if isAboutSchema { return .broken }
         if has("specifications of the schema") { return hasOnlyEmptyValues ? .requiredValue : .broken }
         // If `.Values` itself is nil, the template is in another scope.
         if let key = topValue, !keys.dropFirst().contains(key), text.hasSuffix("{}.\(key)") { return .broken }
@@ -82,10 +83,14 @@ struct ToolMessage: Error {
 
     /// Whether a template, a values file or the chart itself is malformed, which no further value can repair.
     var isAboutSource: Bool {
-        has(
-            "parse error at (", "parse error in (", "load values.yaml", "failed to parse", "Chart.yaml",
-            "chart.metadata")
+        isAboutSchema
+            || has(
+                "parse error at (", "parse error in (", "load values.yaml", "failed to parse", "Chart.yaml",
+                "chart.metadata")
     }
+
+    /// Whether a values schema cannot be used. Helm puts a dash before each value that a sound one rejects.
+    var isAboutSchema: Bool { has("specifications of the schema") && (!has(" - ") || has("metaschema")) }
 
     /// The words that may be paths, from the last to the first.
     var words: [String] {

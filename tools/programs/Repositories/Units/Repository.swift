@@ -124,7 +124,7 @@ struct Repository {
             }
             for manifest in unit.manifests where manifest.identity.isCustom {
                 let values: [Path] = found.remoteValues(of: manifest)
-                let paths: [Path] = found.paths(of: manifest) + values
+                let paths: [Path] = found.paths(of: manifest) + values + found.missingCharts(of: manifest).map(\.file)
                 if !paths.isEmpty { graph.add(.deployment, from: Path(resolving: manifest.origin.file), to: paths) }
                 remoteValues.formUnion(values)
             }
