@@ -125,7 +125,8 @@ def generate(seed: int) -> Story:
     if dice.chance(20):
         story.quota = dice.randint(0, 1)
     story.forbids_node_name = dice.chance(20)
-    story.has_daemon_set = dice.chance(40)
+    # On new nodes, its pods would race with the replacements for the quota.
+    story.has_daemon_set = dice.chance(40) and (story.quota is None or not story.has_node_autoscaler)
     for letter in "abcdefg"[: dice.randint(4, 7)]:
         add_workload(story, letter, dice)
     serving = [one for one in story.workloads if one.kind != JOB]

@@ -63,6 +63,7 @@ def test_a_server_has_each_metric_and_label_that_alerts_and_doctor_read(tmp_path
     # test_doctor.py has servers with these two.
     served["martlet_network_overlap_info"] = {"kind", "cidr", "network"}
     served["martlet_stale_node_setting_info"] = {"configmap", "field", "value", "expected"}
+    served["martlet_settings_ignored"] = {"file", "problem"}  # Only with a configuration file that has such a part.
     served["martlet_encryption_key_objects"] = {"key", "resource", "state"}  # Only with encryption at rest.
     # test_progress.py has a server with these, which need controllers.
     served["martlet_controller_stalled_objects"] = {"cause", "name"}

@@ -60,7 +60,7 @@ def test_the_three_components_run_a_cluster(tmp_path):
         account = cluster.root / "var/run/secrets/kubernetes.io/serviceaccount"
         account.mkdir(parents=True)
         (account / "token").write_text(cluster.until(lambda: cluster.kubectl("create", "token", "default")))
-        shutil.copy(cluster.folder / "pki/ca.crt", account)
+        shutil.copyfile(cluster.folder / "pki/ca.crt", account / "ca.crt")
         cluster.running[SCHEDULER] = cluster.launch(
             SCHEDULER,
             "martlet",
