@@ -51,7 +51,9 @@ extension NodeTable {
         func fraction(_ row: Int, _ own: Int64) -> Double? {
             let capacity = allocatable[row * stride + node]
             guard capacity > 0 else { return nil }
-            return min(Double(requested[row * stride + node].addingSaturating(own)) / Double(capacity), 1)
+            // The sum of the requests of bound pods can wrap around.
+            let used: Int64 = requested[row * stride + node]
+            return used < 0 ? 1 : min(Double(used.addingSaturating(own)) / Double(capacity), 1)
         }
         guard let first = fraction(Self.cpuRow, cpu), let second = fraction(Self.memoryRow, memory) else { return 100 }
         return Int32((1 - abs(first - second) / 2) * 100)
