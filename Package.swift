@@ -386,8 +386,8 @@ targets += group(
         module(
             "OfflineValidation",
             uses: """
-                APIClient APIErrors Authentication Authorization BuiltInObjects CEL Controllers Encodings Kubernetes
-                Manifests PKI PodSecurity Posix Registry Store StoreCore Validation Wire
+                APIClient APIErrors Authentication Authorization BuiltInObjects ByteText CEL Controllers Encodings
+                Kubernetes Manifests PKI PodSecurity Posix Registry Store StoreCore Validation Wire
                 """),
         module(
             "Repositories",

@@ -1,3 +1,4 @@
+import ByteText
 import Manifests
 import Wire
 
@@ -26,7 +27,8 @@ enum SecretValues {
     private static func areIn(_ text: String) -> Bool {
         let plain: String = text.lowercased().filter { !" \t\"'\\".contains($0) }
         if plain.contains("path:/stringdata") { return true }
-        let hasKind: Bool = plain.ranges(of: "kind:secret").contains { plain[$0.upperBound...].first?.isLetter != true }
+        let hasKind: Bool = plain.split(separator: "kind:secret", omittingEmptySubsequences: false).dropFirst()
+            .contains { $0.first?.isLetter != true }
         return hasKind && ["data:", "path:/data"].contains { plain.contains($0) }
     }
 }
