@@ -21,9 +21,10 @@ missing_client() { # name
     say "$1 could not be fetched: its tests are skipped"
 }
 
-# All that the tests in Tests/basics.txt need.
+# All that the tests in Tests/basics.txt need. In an environment of its own, so that a test that needs more fails
+# on every machine.
 fetch_basic_clients() {
-    need_python_packages "$clients/venv" "$python_requirements" pytest pytest-timeout pytest-xdist PyYAML \
+    need_python_packages "$clients/basic-venv" "$python_requirements" pytest pytest-timeout pytest-xdist PyYAML \
         grpcio-health-checking grpcio-reflection grpcio-tools
 }
 

@@ -3,11 +3,14 @@
 import collections
 import functools
 import json
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from plane import ControlPlane
-from upstream import MixedCluster
 from waiting import eventually
+
+# It needs packages that the basic tests lack.
+if TYPE_CHECKING:
+    from upstream import MixedCluster
 
 Object = dict[str, Any]
 
@@ -32,9 +35,9 @@ def request(plane: ControlPlane, method: str, path: str, body: Object | None = N
 class Cluster:
     """Simulated nodes with four cores each."""
 
-    def __init__(self, plane: ControlPlane | MixedCluster) -> None:
+    def __init__(self, plane: "ControlPlane | MixedCluster") -> None:
         self.plane = plane
-        self.must = plane.must if isinstance(plane, MixedCluster) else functools.partial(request, plane)
+        self.must = functools.partial(request, plane) if isinstance(plane, ControlPlane) else plane.must
 
     def await_nodes(self, count: int) -> None:
         eventually(
