@@ -128,7 +128,7 @@ struct NodeSelectionTests {
         let event = ObjectEvent(
             type: pod.tree.type, subject: ObjectIdentifier(pod.tree.type), revision: .none, namespace: "a",
             object: ObjectCodec.bytes(pod.tree), previous: nil)
-        let interests = index.recipients(of: [event]).flatMap { $0.sessions.values.map(\.interest) }
+        let interests = index.deliveries(of: [event]).flatMap { $0.sessions.values.map(\.interest) }
         #expect(interests.count == 2 && Set(interests) == [.node("n5"), .name("p3", namespace: "a")])
     }
 }

@@ -52,6 +52,29 @@ struct WatchSessionTests {
         #expect(told.first.map { $0 > Revision(Int64(start) ?? 0) } == true)
     }
 
+    @Test("gets every change once and in order among many sessions, also while their number changes")
+    func manySessions() async throws {
+        let world = try await World()
+        let start = try #require(try await world.configMap("first")["metadata.resourceVersion"])
+        let first = try session(world, after: start)
+        var others: [WatchSession] = []
+        var versions: [String?] = []
+        for number in 0..<120 {
+            if number % 40 == 10 {
+                others = try (0...FanOut.directSessionsMax).map { _ in try session(world, after: start) }
+            }
+            if number == 30 || number == 70 { for other in others { other.end() } }
+            versions.append(try await world.configMap("m\(number)")["metadata.resourceVersion"])
+        }
+        for session in [first] + others {
+            var seen: [String?] = []
+            while seen.count < versions.count, let items = await session.next() {
+                for case .event(_, let event) in items { seen.append("\(event.revision)") }
+            }
+            #expect(seen == versions)
+        }
+    }
+
     @Test("does not let a bookmark overtake an event that waits")
     func order() async throws {
         let world = try await World()

@@ -1,4 +1,6 @@
+import Dispatch
 import Store
+import Synchronization
 import Testing
 
 @Suite("A transaction")
@@ -82,6 +84,57 @@ struct TransactionTests {
         #expect(!refused.succeeded && found.entries.map(\.text) == ["10"])
         #expect(try await add(0, "c").succeeded)
         #expect(try store.contents() == "a=1 c=1 sum=10")
+        store.close()
+    }
+
+    /// The first merge keeps the writer busy until the others wait, so that they are in one batch.
+    @Test(arguments: [(limit: 100, keys: 40), (limit: 25, keys: 40), (limit: 100, keys: 30)])
+    func mergesOnceForABatchUnlessOneFails(limit: Int, keys: Int) async throws {
+        let own = try Scratch()
+        let calls = Mutex<[Int]>([])
+        let (begun, gate) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
+        var options = StoreOptions()
+        options.merge = { value, changes in
+            if calls.withLock({
+                $0.append(changes.count); return $0.count
+            }) == 1 {
+                begun.signal()
+                gate.wait()
+            }
+            let sum = (Int(String(decoding: value, as: UTF8.self)) ?? 0) + changes.count
+            return sum > limit ? .refused : .put(.text("\(sum)"))
+        }
+        var store = try Store.open(directory: own.path, options: options)
+        try await store.put("sum", "0")
+        let (results, sink) = AsyncStream.makeStream(of: (String, Result<TransactionResult, StoreError>).self)
+        func create(_ key: String) {
+            let transaction = Transaction(
+                if: [Compare(.text(key), .equal, .modRevision(.none))],
+                then: [.put(key: .text(key), value: .text("1"))],
+                merging: [Merge(.text("sum"), .text("1"))])
+            store.propose(transaction) { sink.yield((key, $0)) }
+        }
+        func fill() {
+            create("first")
+            begun.wait()
+            for number in 0..<40 { create("k\(number % keys)") }
+            gate.signal()
+        }
+        fill()
+        var created: [String: Revision] = [:]
+        for await (key, result) in results.prefix(41) where try result.get().succeeded {
+            #expect(created.updateValue(try result.get().revision, forKey: key) == nil)
+        }
+        #expect(created.count == min(limit, keys + 1))
+        if limit == 100, keys == 40 { #expect(calls.withLock { $0 } == [1, 40]) }
+        for _ in 0..<2 {
+            let entries = try store.range(RangeQuery(.all)).entries
+            #expect(entries.last?.text == "\(created.count)")
+            #expect(
+                Dictionary(uniqueKeysWithValues: entries.dropLast().map { ($0.keyText, $0.modRevision) }) == created)
+            store.close()
+            store = try Store.open(directory: own.path, options: options)
+        }
         store.close()
     }
 
@@ -213,8 +266,8 @@ struct TransactionTests {
 }
 
 /// Adds numbers, and refuses a sum above ten.
-@Sendable func addUpToTen(_ value: [UInt8], _ change: [UInt8]) -> Merge.Result {
-    let numbers = [value, change].map { Int(String(decoding: $0, as: UTF8.self)) ?? 0 }
-    let sum = numbers[0] + numbers[1]
-    return sum > 10 ? .refused : numbers[1] == 0 ? .unchanged : .put(.text("\(sum)"))
+@Sendable func addUpToTen(_ value: [UInt8], _ changes: [[UInt8]]) -> Merge.Result {
+    let numbers = ([value] + changes).map { Int(String(decoding: $0, as: UTF8.self)) ?? 0 }
+    let sum = numbers.reduce(0, +)
+    return sum > 10 ? .refused : sum == numbers[0] ? .unchanged : .put(.text("\(sum)"))
 }

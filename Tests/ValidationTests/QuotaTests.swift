@@ -95,6 +95,35 @@ import Wire
         #expect(try Self.outcome(of: change, quota) == ["requests.cpu 4"])
     }
 
+    @Test("has the same result for several changes as for one after the other")
+    func severalChanges() throws {
+        let quota = ObjectCodec.bytes(
+            CoreV1.ResourceQuota {
+                $0.status.hard = ["pods": Quantity(3), "requests.cpu": Quantity(1)]
+                $0.status.used = ["pods": Quantity(1), "requests.cpu": Quantity(milli: 300)]
+            }.tree)
+        let changes = [(1, 400), (-1, -400), (1, 0), (0, -900), (0, 250)].map { pods, cpu in
+            QuotaChange(["pods": Quantity(pods), "requests.cpu": Quantity(milli: cpu)], isLimited: true).bytes
+        }
+        for number in 0..<625 {
+            let chosen = [1, 5, 25, 125].map { changes[number / $0 % 5] }
+            var expected: [UInt8]? = quota
+            for change in chosen {
+                guard let bytes = expected else { break }
+                switch try QuotaChange.apply(change, to: bytes) {
+                case .changed(let next): expected = next
+                case .exceeded: expected = nil
+                case .unchanged: break
+                }
+            }
+            switch try QuotaChange.apply(all: chosen, to: quota) {
+            case .changed(let bytes): #expect(bytes == expected)
+            case .exceeded: #expect(expected == nil)
+            case .unchanged: #expect(expected == quota)
+            }
+        }
+    }
+
     @Test("has changes that survive their way to the leader", arguments: [true, false])
     func encoding(isLimited: Bool) throws {
         let change = QuotaChange(

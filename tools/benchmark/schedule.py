@@ -5,9 +5,11 @@ As in kube-scheduler's own benchmark, nodes run nothing, and no controllers work
 import argparse
 import json
 import os
+import random
 import time
 
 import measure
+import varied
 from api import prepare
 from etcd import Etcd
 from kubernetes_plane import KubernetesPlane
@@ -28,9 +30,10 @@ def term(topology):
         {"labelSelector": SELECTOR, "topologyKey": topology}]}
 
 
-#: What pods ask for, by the name of the load.
+#: What pods ask for, by the name of the load. In "varied", each pod has requests of its own.
 LOADS = {
     "plain": {},
+    "varied": None,
     "hard spread": {"topologySpreadConstraints": [
         {"maxSkew": 5, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "DoNotSchedule",
          "labelSelector": SELECTOR}]},
@@ -79,9 +82,12 @@ def main():
 def run(server, work, nodes, count, spec):
     prepare(server, api_only=True)
     create_nodes(server, nodes)
-    body = measure.write(work, "pod.json", pod(spec))
+    rng = random.Random(1)
     before, began = server.cpu_s, time.monotonic()
-    measure.load(server, PODS, count, ["Content-Type: application/json"], body)
+    if spec is None:
+        varied.create(server, PODS, [pod({}, varied.requests(rng)) for _ in range(count)])
+    else:
+        measure.load(server, PODS, count, ["Content-Type: application/json"], measure.write(work, "pod.json", pod(spec)))
     return when_all_are_bound(server, count, before, began)
 
 
@@ -106,7 +112,7 @@ def run_claims(martlet, work):
         return when_all_are_bound(server, GPU_PODS, 0, began)
 
 
-def pod(spec):
+def pod(spec, requests=None):
     return {
         "apiVersion": "v1", "kind": "Pod",
         "metadata": {"generateName": "load-", "labels": {"app": "load"}},
@@ -114,7 +120,7 @@ def pod(spec):
             # The taint of a node whose kubelet has not reported yet.
             "tolerations": [{"operator": "Exists"}],
             "containers": [{"name": "main", "image": "registry.example/worker:1",
-                            "resources": {"requests": {"cpu": "100m", "memory": "500Mi"}}}], **spec}}
+                            "resources": {"requests": requests or {"cpu": "100m", "memory": "500Mi"}}}], **spec}}
 
 
 def when_all_are_bound(server, count, cpu_before, began):

@@ -177,6 +177,11 @@ extension Replica {
         StoreState.transactionHeaderBytes + Change.headerBytes + keyBytes + valueBytes + 8
     }
 
+    /// Whether the transaction's assumptions hold now.
+    package func succeeds(
+        _ transaction: Transaction, _ core: borrowing StoreState, _ files: some SegmentFiles
+    ) throws(StoreError) -> Bool { try accept(transaction, core, files).succeeded }
+
     private func accept(
         _ transaction: Transaction, _ core: borrowing StoreState, _ files: some SegmentFiles
     ) throws(StoreError) -> StoreState.Accepted {

@@ -75,8 +75,13 @@
     }
     private let thread: pthread_t
 
-    init(_ run: @escaping @Sendable () -> Void) {
-        let body = unsafe Unmanaged.passRetained(Body(run)).toOpaque()
+    /// - Parameter name: What `top -H` shows; at most 15 bytes.
+    init(_ name: String, _ run: @escaping @Sendable () -> Void) {
+        let named = Body {
+            Self.nameThisThread(name)
+            run()
+        }
+        let body = unsafe Unmanaged.passRetained(named).toOpaque()
         var thread = pthread_t()
         let code = unsafe pthread_create(
             &thread, nil,
@@ -88,6 +93,14 @@
             }, body)
         precondition(code == 0, "no thread can be made")
         self.thread = thread
+    }
+
+    /// Without /proc, the thread keeps the name of the process.
+    private static func nameThisThread(_ name: String) {
+        let file: Int32 = unsafe open("/proc/thread-self/comm", O_WRONLY | O_CLOEXEC)
+        guard file >= 0 else { return }
+        _ = unsafe write(file, name, name.utf8.count)
+        close(file)
     }
 
     /// Lets other threads run, which may be waiting for a lock.

@@ -306,8 +306,8 @@ public struct StoreOptions: Sendable {
     /// How many bytes of keys and values the store may hold, given what it holds when it is opened;
     /// nil for any number. See ``Writability/quotaExceeded``.
     public var quotaBytes: @Sendable (_ dataBytes: Int) -> Int? = { _ in nil }
-    /// Executes the merges of transactions that this member decides, on the writer's thread.
-    public var merge: @Sendable (_ value: [UInt8], _ change: [UInt8]) -> Merge.Result = { _, _ in .unchanged }
+    /// Executes the merges of transactions that this member decides, on the writer's thread: all changes, or none.
+    public var merge: @Sendable (_ value: [UInt8], _ changes: [[UInt8]]) -> Merge.Result = { _, _ in .unchanged }
     /// Nil stores values as they are.
     public var encryption: (any ValueEncryption)?
     public var disk: any Disk = PosixDisk()

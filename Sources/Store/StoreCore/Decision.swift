@@ -46,7 +46,8 @@ extension Proposal {
 
 extension Transaction {
     fileprivate var hasPut: Bool {
-        (success + failure).contains { if case .put = $0 { true } else { false } }
+        func isPut(_ operation: Operation) -> Bool { if case .put = operation { true } else { false } }
+        return success.contains(where: isPut) || failure.contains(where: isPut)
     }
 }
 

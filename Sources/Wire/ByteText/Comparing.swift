@@ -7,7 +7,12 @@ internal import Glibc
 
 extension String {
     /// Whether both have the same bytes.
-    public static func == (a: String, b: String) -> Bool { a.utf8.count == b.utf8.count && a.compare(b) == 0 }
+    public static func == (a: String, b: String) -> Bool {
+        if a._isIdentical(to: b) { return true }
+        let count: Int = a.utf8.count
+        // Swift tells short strings apart without reading memory. What it finds different has different bytes.
+        return count == b.utf8.count && (count > 15 || areEquivalent(a, b)) && a.compare(b) == 0
+    }
 
     public static func != (a: String, b: String) -> Bool { !(a == b) }
 
@@ -37,6 +42,9 @@ extension String {
         }
     }
 }
+
+/// Swift's own comparison.
+private func areEquivalent<Text: Equatable>(_ a: Text, _ b: Text) -> Bool { a == b }
 
 /// Compares as many bytes as both have.
 private func order(_ one: UnsafeBufferPointer<UInt8>, _ other: UnsafeBufferPointer<UInt8>) -> Int {

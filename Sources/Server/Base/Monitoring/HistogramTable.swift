@@ -13,10 +13,20 @@ public final class HistogramTable<Properties: Hashable & Sendable>: Sendable {
     public init(_ buckets: Buckets) { self.buckets = buckets }
 
     public func observe(_ duration: Duration, _ properties: Properties) {
+        histograms.withLock { add(duration, properties, to: &$0) }
+    }
+
+    /// Takes the lock once.
+    public func observe(all measured: [(duration: Duration, properties: Properties)]) {
+        guard !measured.isEmpty else { return }
         histograms.withLock { histograms in
-            guard histograms.count < Self.histogramsMax || histograms[properties] != nil else { return }
-            histograms[properties, default: Histogram(buckets)].observe(duration)
+            for (duration, properties) in measured { add(duration, properties, to: &histograms) }
         }
+    }
+
+    private func add(_ duration: Duration, _ properties: Properties, to histograms: inout [Properties: Histogram]) {
+        guard histograms.count < Self.histogramsMax || histograms[properties] != nil else { return }
+        histograms[properties, default: Histogram(buckets)].observe(duration)
     }
 
     /// Returns a histogram for each set of labels. What has the same labels is added up; what has none is left out.

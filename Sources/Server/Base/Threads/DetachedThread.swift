@@ -26,3 +26,11 @@ package func startThread(_ body: @escaping @Sendable () -> Void) -> Bool {
     pthread_detach(thread)
     return true
 }
+
+/// Sets what `top -H` shows for the calling thread, at most 15 bytes. Without /proc, it keeps the name of the process.
+package func nameThisThread(_ name: String) {
+    let file: Int32 = unsafe open("/proc/thread-self/comm", O_WRONLY | O_CLOEXEC)
+    guard file >= 0 else { return }
+    _ = unsafe write(file, name, name.utf8.count)
+    close(file)
+}

@@ -9,10 +9,10 @@ import Wire
 // members neither conflict with each other nor exceed a quota.
 
 extension Registry {
-    /// The function for ``StoreOptions/merge``: applies a change to a stored quota.
-    public static func merged(_ quota: [UInt8], _ change: [UInt8]) -> Merge.Result {
+    /// The function for ``StoreOptions/merge``: applies changes to a stored quota.
+    public static func merged(_ quota: [UInt8], _ changes: [[UInt8]]) -> Merge.Result {
         do throws(ProtobufError) {
-            switch try QuotaChange.apply(change, to: quota) {
+            switch try QuotaChange.apply(all: changes, to: quota) {
             case .unchanged: return .unchanged
             case .changed(let quota): return .put(quota)
             case .exceeded: return .refused

@@ -38,7 +38,8 @@ struct ClusterFeeds: Sendable {
         self.owners = owners
         let replicas: RecentReplicas = RecentReplicas()
         pods = ResourceFeed(
-            name: { PodName($0.namespace, $0.name) }, describe: { rules.described($0, known: replicas) })
+            name: { PodName($0.namespace, $0.name) },
+            describe: { $0.isFinished ? nil : rules.described($0, known: replicas) })
         followsPolicy = strategy == nil
         if let strategy {
             let policy = MartletSchedulingV1.SchedulingPolicy {

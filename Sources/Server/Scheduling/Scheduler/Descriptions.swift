@@ -89,7 +89,7 @@ extension PodDescription {
             nominatedNode: nominated.isEmpty ? nil : nominated,
             isGated: !spec.schedulingGates.isEmpty, isTerminating: meta.deletionTimestamp != nil,
             isPreempted: meta.deletionTimestamp != nil && pod.isPreempted,
-            isFinished: ["Succeeded", "Failed"].contains(status.phase),
+            isFinished: pod.isFinished,
             demand: traits.demand, requests: traits.requests, hostPorts: traits.hostPorts,
             owner: owner?.uid, isReplica: owner?.controlsReplicas ?? false, interPodRules: traits.interPodRules,
             volumes: PodVolumes(
@@ -108,6 +108,12 @@ extension PodDescription {
 }
 
 extension CoreV1.Pod {
+    /// It uses no resources any more.
+    var isFinished: Bool {
+        let phase: String = status.phase
+        return phase == "Succeeded" || phase == "Failed"
+    }
+
     /// A scheduler deletes it to make room for a more important pod.
     fileprivate var isPreempted: Bool {
         status.conditions.contains {

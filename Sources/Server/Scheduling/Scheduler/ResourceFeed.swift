@@ -11,7 +11,8 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
     Sendable
 {
     private let name: @Sendable (MetaV1.ObjectMeta) -> Name
-    private let describe: @Sendable (Kind) -> Description
+    /// Returns nil for an object that counts as absent.
+    private let describe: @Sendable (Kind) -> Description?
     /// Whether a server that does not have the resource counts as one without such objects.
     private let isOptional: Bool
     private let updates = Mutex(PendingUpdates<Name, Description>())
@@ -19,7 +20,7 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
 
     init(
         name: @escaping @Sendable (MetaV1.ObjectMeta) -> Name,
-        describe: @escaping @Sendable (Kind) -> Description, isOptional: Bool = false
+        describe: @escaping @Sendable (Kind) -> Description?, isOptional: Bool = false
     ) {
         (self.name, self.describe, self.isOptional) = (name, describe, isOptional)
     }
@@ -80,8 +81,8 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
         let activity = Self.activity(about: metadata)
         // The engine never sees an object that has crashed it.
         if let activity, !CrashGuard.admits(activity, object) { return updates.withLock { $0.remove(name) } }
-        let description = activity?.run { describe(view) } ?? describe(view)
-        updates.withLock { $0.put(name, description) }
+        let description: Description? = if let activity { activity.run { describe(view) } } else { describe(view) }
+        updates.withLock { if let description { $0.put(name, description) } else { $0.remove(name) } }
     }
 
     private static func activity(about metadata: MetaV1.ObjectMeta) -> Activity? {

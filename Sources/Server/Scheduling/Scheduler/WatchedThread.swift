@@ -17,6 +17,7 @@ final class WatchedThread<State>: Sendable {
     /// - Parameter make: Called on the thread.
     init(_ make: @escaping @Sendable () -> State) {
         let isStarted = startThread { [self] in
+            nameThisThread("scheduler")
             let state = make()
             while let job = nextJob() { job(state) }
         }

@@ -21,7 +21,7 @@ public final class EtcdFollower: UpstreamStore {
         /// The range that this server gives to services.
         public var nodePorts = CoreV1.ServicePort.standardNodePorts
         /// As in `StoreOptions`.
-        public var merge: @Sendable (_ value: [UInt8], _ change: [UInt8]) -> Merge.Result = { _, _ in .unchanged }
+        public var merge: @Sendable (_ value: [UInt8], _ changes: [[UInt8]]) -> Merge.Result = { _, _ in .unchanged }
         /// Returns the metadata of a new object.
         public var makeObject: @Sendable (_ name: String) -> MetaV1.ObjectMeta
         /// Receives what an operator should know, in one sentence.

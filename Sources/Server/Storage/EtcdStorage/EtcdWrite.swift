@@ -53,7 +53,7 @@ struct EtcdWrite {
     /// - Throws: ``StoreError/unsupported`` for an object whose kind Kubernetes does not know.
     init(
         _ write: Transaction, _ copy: Store, _ objects: EtcdObjects, _ layout: Layout,
-        merge: ([UInt8], [UInt8]) -> Merge.Result, makeObject: @escaping (_ name: String) -> MetaV1.ObjectMeta
+        merge: ([UInt8], [[UInt8]]) -> Merge.Result, makeObject: @escaping (_ name: String) -> MetaV1.ObjectMeta
     ) throws(StoreError) {
         (self.copy, self.objects, self.layout, self.makeObject) = (copy, objects, layout, makeObject)
         for compare in write.compares {
@@ -125,13 +125,13 @@ struct EtcdWrite {
     // MARK: Quotas
 
     private mutating func execute(
-        _ merges: [Merge], _ merge: ([UInt8], [UInt8]) -> Merge.Result
+        _ merges: [Merge], _ merge: ([UInt8], [[UInt8]]) -> Merge.Result
     ) throws(StoreError) {
         for change in merges {
             let known = places[change.key]
             let found = try copy.get(change.key)
             guard let value = if let known { changes[known].value } else { found?.value } else { continue }
-            switch merge(value, change.change) {
+            switch merge(value, [change.change]) {
             case .unchanged: continue
             case .refused: isRefused = true
             case .put(let value):

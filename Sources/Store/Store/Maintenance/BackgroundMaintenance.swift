@@ -37,7 +37,7 @@ final class BackgroundMaintenance: Sendable {
 
     func start(_ propose: @escaping Propose) {
         worker.withLock { worker in
-            worker = Worker { [self] in run(propose) }
+            worker = Worker("log-cleanup") { [self] in run(propose) }
         }
     }
 

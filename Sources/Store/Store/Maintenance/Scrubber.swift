@@ -31,7 +31,7 @@ final class Scrubber: Sendable {
 
     func start() {
         worker.withLock { worker in
-            worker = Worker { [self] in run() }
+            worker = Worker("log-scrubber") { [self] in run() }
         }
     }
 

@@ -36,7 +36,7 @@ final class WatchDispatcher: Sendable {
     init(_ shared: Shared) {
         let inbox = inbox
         let start = shared.state.withLock { $0.durable }
-        worker = Worker {
+        worker = Worker("notifications") {
             var state = WatchDispatchState(History(shared), delivered: start)
             while true {
                 let isBehind = state.hasWatchersBehind

@@ -26,6 +26,8 @@ struct LogAppender: ~Copyable {
     var waiting = WaitingCalls()
     /// To be sent with the next batch.
     var answers: [CallResult] = []
+    /// Decided at the end of the batch at the latest.
+    var mergeGroup: MergeGroup = MergeGroup()
     var files: LogFiles
     /// Whether the synced mark lies where the next batch will begin.
     private var isMarked = false
@@ -83,6 +85,7 @@ struct LogAppender: ~Copyable {
         guard !loop.isEnding else { return end(batch) }
         try decideHeld()
         for waiting in batch.proposals { try propose(waiting) }
+        try decideMergeGroup()
         for call in batch.calls { try execute(call) }
         call { replica, core, effects in replica.endRound(&core, &effects) }
         try write()
@@ -126,7 +129,8 @@ struct LogAppender: ~Copyable {
         let readers = cluster?.readers.map(\.completion) ?? []
         let unanswered =
             answers.map(\.completion) + waiting.removeAll() + readers
-            + (cluster?.forwarding.removeAll() ?? [])
+            + (cluster?.forwarding.removeAll() ?? []) + mergeGroup.members.map(\.completion)
+        mergeGroup = MergeGroup()
         for answer in cluster?.adminRequests.removeAll() ?? [] {
             answer(.closed)
         }
@@ -170,7 +174,7 @@ struct LogAppender: ~Copyable {
     /// that is alone from electing itself.
     private func isRefusedForSpace(_ proposal: Proposal) -> Bool {
         let isIdle = cluster == nil && replica.refusal(of: proposal) == .noLeader
-        guard isIdle || !proposal.mayUseReserve && maintenance.isDiskFull else { return false }
+        guard isIdle || maintenance.isDiskFull && !proposal.mayUseReserve else { return false }
         maintenance.prepareNext()  // There may be space again; this is how it is noticed.
         return true
     }

@@ -28,9 +28,9 @@ final class LogWriter: Sendable {
             LogAppender(shared, maintenance, watchDispatcher, directory, options, recovered, identity), maintenance,
             options)
         (self.inbox, self.writeLoop) = (inbox, loop)
-        writer = Worker { loop.write(isReady: isReady) }
+        writer = Worker("log-writer") { loop.write(isReady: isReady) }
         listener = options.cluster.map { cluster in
-            Worker { loop.listen(period: cluster.tickInterval * WriteLoop.listenerTicks) }
+            Worker("log-listener") { loop.listen(period: cluster.tickInterval * WriteLoop.listenerTicks) }
         }
     }
 

@@ -89,7 +89,8 @@ enum Admission {
 
     private static func run(_ plugins: [any MutatingPlugin], on request: inout AdmissionRequest) async throws(APIError)
     {
-        var clock = PluginClock(request, isMutating: true)
+        var clock = PluginClock(request, isMutating: true, count: plugins.count)
+        defer { clock.publish() }
         for plugin in plugins {
             // No webhook may see an incomplete object.
             try Budget.chargeRequest()
@@ -112,7 +113,8 @@ enum Admission {
     static func validate(_ request: AdmissionRequest, by plugins: [any AdmissionPlugin]) async throws(APIError) {
         let start = ContinuousClock.now
         do throws(APIError) {
-            var clock = PluginClock(request, isMutating: false)
+            var clock = PluginClock(request, isMutating: false, count: plugins.count)
+            defer { clock.publish() }
             for plugin in plugins {
                 do throws(APIError) { try await plugin.validate(request) } catch {
                     clock.record(plugin, isRejected: true)
@@ -138,18 +140,21 @@ private struct PluginClock {
     private let isMutating: Bool
     private let operation: String
     private var last: ContinuousClock.Instant = .now
+    private var measured: [(duration: Duration, properties: AdmissionMetrics.PluginRun)] = []
 
-    init(_ request: borrowing AdmissionRequest, isMutating: Bool) {
+    init(_ request: borrowing AdmissionRequest, isMutating: Bool, count: Int) {
         metrics = request.registry.rehearsal == nil ? request.registry.admission.metrics : nil
         operation = request.operationName
         self.isMutating = isMutating
+        measured.reserveCapacity(count)
     }
+
+    func publish() { metrics?.plugins.observe(all: measured) }
 
     mutating func record(_ plugin: some AdmissionPlugin, isRejected: Bool) {
         let now: ContinuousClock.Instant = .now
         let phase = AdmissionMetrics.Phase(isMutating: isMutating, operation: operation, isRejected: isRejected)
-        metrics?.plugins.observe(
-            last.duration(to: now), .init(plugin: ObjectIdentifier(type(of: plugin)), phase: phase))
+        measured.append((last.duration(to: now), .init(plugin: ObjectIdentifier(type(of: plugin)), phase: phase)))
         last = now
     }
 }

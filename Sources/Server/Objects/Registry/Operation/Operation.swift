@@ -36,6 +36,8 @@ public struct Operation: Sendable {
     package var webhookTime: WaitingTime?
     /// The atomic batch that the operation belongs to; nil if it is executed alone.
     package var batch: AtomicBatch?
+    /// For a watch: how long its changes are held back, as a fault for tests.
+    package var eventDelay: Duration = .zero
     /// Receives problems that are accepted.
     public package(set) var warnings = Warnings()
 

@@ -189,7 +189,7 @@ extension AtomicBatch {
                     try get(change.key).map { Written(value: $0.value, revision: $0.revision) }
                 }
             guard var quota = known, let value = quota.value else { continue }
-            switch Registry.merged(value, change.change) {
+            switch Registry.merged(value, [change.change]) {
             case .unchanged: break
             case .put(let used): quota.value = used
             case .refused: return .exceedsQuota(Registry.refusal(of: [change], by: [value]) ?? "exceeded quota")

@@ -38,6 +38,8 @@ struct SessionIndex {
 
     var isEmpty: Bool { sessions.isEmpty }
     var all: [WatchSession] { sessions.values.flatMap(\.values) }
+    /// Ends all watches after the changes that were sent before.
+    var endings: [FanOut.Delivery] { sessions.values.map { FanOut.Delivery(sessions: $0, step: .end) } }
 
     mutating func add(_ session: WatchSession) {
         let interest: Interest = rarestLabel(of: session) ?? session.interest
@@ -77,8 +79,8 @@ struct SessionIndex {
     }
 
     /// Returns the watches that may want some of the events, with those events in order. Each watch occurs once.
-    func recipients(of events: [ObjectEvent]) -> [(sessions: Sessions, events: [ObjectEvent])] {
-        let ofAll: [(sessions: Sessions, events: [ObjectEvent])] = sessions[.all].map { [($0, events)] } ?? []
+    func deliveries(of events: [ObjectEvent]) -> [FanOut.Delivery] {
+        let ofAll: [FanOut.Delivery] = sessions[.all].map { [.init(sessions: $0, step: .offer(events))] } ?? []
         guard sessions.count > ofAll.count else { return ofAll }
         var wanted: [Interest: [ObjectEvent]] = [:]
         for event in events {
@@ -104,6 +106,6 @@ struct SessionIndex {
             if let after { offer(.node(after)) }
             if let before, before != after { offer(.node(before)) }
         }
-        return ofAll + wanted.map { (sessions[$0.key] ?? [:], $0.value) }
+        return ofAll + wanted.map { FanOut.Delivery(sessions: sessions[$0.key] ?? [:], step: .offer($0.value)) }
     }
 }

@@ -16,6 +16,7 @@ package final class WatchHub: Sendable {
     let confirmation: Mutex<ReadConfirmation> = Mutex(ReadConfirmation())
     let labels: LabelIndexes
     let changes: ChangeIndex = ChangeIndex()
+    private let fanOut: FanOut = FanOut()
     private let state: Mutex<State>
     private let unreadable: Mutex<UnreadableObjects>
     /// What this process has encoded and is writing, by the fingerprint of its key.
@@ -31,7 +32,7 @@ package final class WatchHub: Sendable {
     private struct State {
         /// New sessions receive all changes after this revision.
         var position: Revision
-        /// The sessions have received all changes up to this revision.
+        /// Observers and the fan-out have received all changes up to this revision.
         var offered: Revision
         var lastChanges: LastChanges
         /// By ``Subject/id``.
@@ -184,23 +185,23 @@ package final class WatchHub: Sendable {
             for subject in hidden { state.lastChanges.record(subject, at: batch.through) }
             let concerned = bySubject.map { subject, events in
                 let sessions = hidden.contains(subject) ? nil : state.sessions[subject]
-                return (events, state.observers[subject] ?? [], sessions?.recipients(of: events) ?? [])
+                return (events, state.observers[subject] ?? [], sessions?.deliveries(of: events) ?? [])
             }
             let outdated = (changedKinds.map { ObjectIdentifier($0) } + hidden).flatMap { subject in
-                state.sessions[subject]?.all ?? []
+                state.sessions[subject]?.endings ?? []
             }
             return (concerned, outdated)
         }
-        for (events, observers, recipients) in concerned {
+        for (events, observers, deliveries) in concerned {
             for observer in observers { for event in events { observer(event) } }
-            for (sessions, wanted) in recipients { for session in sessions.values { session.offer(wanted) } }
+            fanOut.send(deliveries)
         }
         if !hidden.isEmpty || bySubject.values.contains(where: ConfigurationGeneration.isEnded) {
             configurationChanges.add(1, ordering: .releasing)
         }
         unreadable.withLock { for change in batch.events { $0.record(delivered: change.entry.key) } }
         // The clients start a new watch with the changed definition.
-        for session in outdated { session.end() }
+        fanOut.send(outdated)
         state.withLock { $0.offered = batch.through }
         report()
     }
@@ -321,7 +322,7 @@ package final class WatchHub: Sendable {
             if state.timed.isEmpty { state.isTicking = false }
             return (state.timed, state.offered)
         }
-        for session in sessions.values { session.tick(offered) }
+        fanOut.send([FanOut.Delivery(sessions: sessions, step: .tick(offered))])
         return !sessions.isEmpty
     }
 }

@@ -28,6 +28,8 @@ public final class WatchSession: Sendable {
     private let kind: CustomKind?
     /// Converts items with a webhook; nil if none is needed.
     private let convert: Conversions?
+    /// What items pass through before the reader gets them: ``convert`` and ``Operation/eventDelay``.
+    private let detour: Conversions?
     private let namespace: String?
     private let selection: Selection
     private let conversion: Conversion?
@@ -77,7 +79,7 @@ public final class WatchSession: Sendable {
         var account: (any WatchAccount)?
         /// For `live`, and for the changes that the reader has taken last.
         var charges: (live: [any AnyObject & Sendable], taken: [any AnyObject & Sendable]) = ([], [])
-        /// Whether a webhook is converting items.
+        /// Whether items are on their detour.
         var isConverting = false
         var converted: [WatchSession.Item] = []
         /// The revision of a pending bookmark, which may be sent with a newer one.
@@ -99,6 +101,7 @@ public final class WatchSession: Sendable {
         type = operation.type
         kind = operation.definition?.custom
         self.convert = convert
+        detour = operation.eventDelay > .zero ? Self.delaying(by: operation.eventDelay, then: convert) : convert
         subject = kind.map { ObjectIdentifier($0) } ?? ObjectIdentifier(type)
         namespace = operation.namespace
         self.selection = selection
@@ -131,6 +134,14 @@ public final class WatchSession: Sendable {
         }
     }
 
+    private static func delaying(by delay: Duration, then convert: Conversions?) -> Conversions {
+        { items in
+            // Nothing cancels the task.
+            if case .event? = items.first { try? await Task.sleep(for: delay) }
+            return await convert?(items) ?? items
+        }
+    }
+
     /// On etcd, several changes can have one revision, and a client that names it may have received only the first.
     ///
     /// Events are exempt, as in Kubernetes: they expire together, and no write follows that a new list could name.
@@ -157,7 +168,8 @@ public final class WatchSession: Sendable {
 
     /// Adds events. They must be newer than all previous ones, and contain all events of their revisions.
     func offer(_ events: [ObjectEvent]) {
-        let own = namespace == nil ? events : events.filter { $0.namespace == namespace }
+        let wantsAll: Bool = namespace == nil || events.allSatisfy { $0.namespace == namespace }
+        let own = wantsAll ? events : events.filter { $0.namespace == namespace }
         guard !own.isEmpty else { return }
         wake { state in
             guard !state.isOver else { return false }
@@ -200,7 +212,7 @@ public final class WatchSession: Sendable {
     }
 
     /// Ends the watch with an error after the pending items.
-    func fail(_ error: APIError) {
+    package func fail(_ error: APIError) {
         wake { state in
             state.errors.append(error)
             state.isOver = true
@@ -234,13 +246,13 @@ public final class WatchSession: Sendable {
     /// Returns the available items in order. Empty if there are none yet, or if the search takes long; nil after the
     /// end of the watch. Supports one reader.
     public func drain() -> [Item]? {
-        guard let convert else { return drainStored() }
+        guard let detour else { return drainStored() }
         if let items = state.withLock({ $0.takeConverted() }) { return items }
         guard let items = drainStored() else { return nil }
         guard !items.isEmpty else { return [] }
         state.withLock { $0.beginConversion() }
         Task {
-            let converted = await convert(items)
+            let converted = await detour(items)
             if case .error? = converted.last { end() }
             wake { state in
                 (state.isConverting, state.converted) = (false, converted)

@@ -136,9 +136,10 @@ final class NodeRanking {
             cellByKey[key] = cell
             cells.append(Cell(key))
         }
-        while cells[cell].buckets.count <= Int(score) {
-            cells[cell].buckets.append([])
-            cells[cell].exceptions.append(0)
+        let missing: Int = Int(score) + 1 - cells[cell].buckets.count
+        if missing > 0 {
+            cells[cell].buckets += repeatElement([], count: missing)
+            cells[cell].exceptions += repeatElement(0, count: missing)
         }
         indexOfNode[node] = Int32(cells[cell].buckets[Int(score)].count)
         cells[cell].buckets[Int(score)].append(Int32(node))

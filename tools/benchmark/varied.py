@@ -1,0 +1,27 @@
+"""Objects that all differ, as those of a batch cluster do."""
+import copy
+import random
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from server import Server
+
+CONNECTIONS = 16
+
+
+def requests(rng: random.Random) -> dict[str, str]:
+    return {"cpu": f"{rng.randrange(10, 1000)}m", "memory": f"{rng.randrange(16, 4096)}Mi"}
+
+
+def create(server: Server, path: str, bodies: list[dict[str, Any]]) -> None:
+    """Creates the objects over several connections."""
+    def send(share: int) -> None:
+        own = copy.copy(server)
+        own.connection = None
+        for body in bodies[share::CONNECTIONS]:
+            status, text = own.request("POST", path, body)
+            if status != 201:
+                raise SystemExit(f"POST {path}: {status} {text.decode(errors='replace')}")
+
+    with ThreadPoolExecutor(CONNECTIONS) as pool:
+        list(pool.map(send, range(CONNECTIONS)))
