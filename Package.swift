@@ -331,7 +331,9 @@ targets += group(
                 APIClient APIErrors ByteText Caching CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI
                 Posix SchedulerEngine StrategyHost Threads Timeouts Transport Wire
                 """),
-        module("Moves", uses: "APIClient APIErrors ByteText Kubernetes Logging Posix Scheduler SchedulerEngine Wire"),
+        module(
+            "Moves",
+            uses: "APIClient APIErrors ByteText Kubernetes Logging Posix Scheduler SchedulerEngine Timeouts Wire"),
     ])
 
 // MARK: Controllers, simulated nodes and the whole control plane
@@ -412,7 +414,7 @@ targets += directory(
             AuthorizationWebhooks Backups BuildInfo ByteText CNotices Console Controllers ControlPlane
             CStrategyTemplates Discovery Doctor Encodings Etcd Forwarding Joining KubeClient Kubernetes Logging
             Manifests Monitoring Moves NodesProgram OfflineValidation OpenIDConnect PKI PodSecurity Posix Registry Scheduler
-            SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
+            SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks Wire
             WireProgram
             """, onCallersExecutor, linker: standalone))
 
@@ -427,6 +429,7 @@ targets += group(
         cModule("CReleasedPlugin", headers: "."),
         cModule("CReleasedPlugin11", headers: "."),
         cModule("CReleasedPlugin12", headers: "."),
+        cModule("CReleasedPlugin13", headers: "."),
         // A strategy that uses each part of version 1.3.
         cModule("CCuriousPlugin", uses: "CSchedulerABI", headers: "."),
         module("CaseFiles"),
@@ -603,6 +606,7 @@ targets += group(
 let strategies: KeyValuePairs = [
     "spread": "Spread", "bin-packing": "BinPacking", "affinity": "Affinity", "misbehaving": "CMisbehavingPlugin",
     "released-1-0": "CReleasedPlugin", "released-1-1": "CReleasedPlugin11", "released-1-2": "CReleasedPlugin12",
+    "released-1-3": "CReleasedPlugin13",
     "curious": "CCuriousPlugin",
 ]
 

@@ -45,7 +45,7 @@ test("the effect of a plan names its goals, and a limit that has stopped it", ()
   assert.equal(effectOf({ summary, moves: [room, move("x", "c", "b")], freedNodes: ["c"] }),
     "2 evictions make room for 1 pending pod and free 1 of 3 nodes.");
   assert.equal(effectOf({ summary: { ...summary, minNodes: 2 }, keptNodes: [{ reason: "EvictionLimit" }] }),
-    "The plan frees no node. A higher eviction limit may free more. The pods' requests need at least 2 nodes.");
+    "The plan moves no pod. A higher eviction limit may free more. The pods' requests need at least 2 nodes.");
 });
 
 test("another target makes another plan", () => {

@@ -70,8 +70,17 @@ test("undo does not overwrite another user's change", async () => {
 
 test("a shadow strategy is never promoted automatically", async () => {
   const { page, shadow } = await open();
-  shadow("affinity");
-  assert.deepEqual(page.takeRequest().json, { spec: { shadow: "affinity", promoteAfter: null } });
+  shadow(spread, { strategy: "affinity" });
+  assert.deepEqual(page.takeRequest().json, { spec: { shadow: "affinity", shadowConfig: null, promoteAfter: null } });
+});
+
+test("a shadow gets its own config, and none of its predecessor's", async () => {
+  const { page, shadow } = await open();
+  const policy = { spec: { shadow: "bin-packing", shadowConfig: { shape: 1 } } };
+  shadow(policy, { strategy: "spread", config: { byUsage: true } });
+  assert.deepEqual(page.takeRequest().json.spec.shadowConfig, { shape: null, byUsage: true });
+  shadow(policy, null);
+  assert.deepEqual(page.takeRequest().json, { spec: { shadow: null, shadowConfig: null, promoteAfter: null } });
 });
 
 test("a plan starts with its strategy and its limit in one write", async () => {

@@ -19,3 +19,9 @@ test("the config has only the weights that differ from the defaults", () => {
 test("a plugin's strategy has no defaults", () => {
   assert.deepEqual(configOf("custom", { leastAllocated: 1 }), { leastAllocated: 1 });
 });
+
+test("the target utilization is sent only with byUsage", () => {
+  assert.equal(configOf("bin-packing", { byUsage: false, targetUtilization: 50 }), undefined);
+  assert.deepEqual(configOf("bin-packing", { byUsage: true, targetUtilization: 70 }), { byUsage: true });
+  assert.deepEqual(configOf("bin-packing", { byUsage: true, targetUtilization: 50 }), { byUsage: true, targetUtilization: 50 });
+});

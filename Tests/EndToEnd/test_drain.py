@@ -308,3 +308,30 @@ def test_a_replacement_keeps_a_label_from_admission(site: Site, condition: str) 
         done = site.martlet("drain", eventually(labeled_pod)["spec"]["nodeName"], "--yes", "--probation=0s")
     assert done.returncode == 0 and "would lack the label zone" in done.stdout, done.stdout
     assert [pod["metadata"]["labels"].get("zone") for pod in site.pods()] == ["restricted"]
+
+
+def test_balancing_spreads_replicas_over_zones_again(site: Site) -> None:
+    zone = "topology.kubernetes.io/zone"
+    zones = {node["metadata"]["name"]: node["metadata"]["labels"][zone] for node in site.must("GET", "/api/v1/nodes")["items"]}
+
+    def counts() -> list[int]:
+        return [sum(zones[pod["spec"]["nodeName"]] == f"zone-{number}" for pod in site.pods()) for number in (1, 2, 3)]
+
+    site.kubectl("cordon", "-l", f"{zone}=zone-3")
+    constraint = {"maxSkew": 1, "topologyKey": zone, "whenUnsatisfiable": "ScheduleAnyway",
+                  "labelSelector": {"matchLabels": {"app": "web"}}}
+    site.serve(["web"], replicas=6, spec={"topologySpreadConstraints": [constraint]})
+    eventually(lambda: sum(map(is_ready, site.pods())) == 6)
+    site.kubectl("rollout", "status", "deployment/web")
+    assert counts() == [3, 3, 0]
+    assert "The cluster is balanced." in site.martlet("rebalance", "--balance").stdout
+    site.kubectl("uncordon", "-l", f"{zone}=zone-3")
+    site.await_nodes(NODES)
+    assert "3/3/0 over zones" in site.martlet("scheduler", "advise").stdout
+
+    before = {pod["metadata"]["name"] for pod in site.pods()}
+    with site.no_lost_endpoint(["web"]):
+        done = site.martlet("rebalance", "--balance", "--yes", "--probation=0s")
+    assert done.returncode == 0 and "repairs 1 of 1 imbalance" in done.stdout, done.stdout + done.stderr
+    assert counts() == [2, 2, 2] and len(before & {pod["metadata"]["name"] for pod in site.pods()}) == 4
+    assert "The cluster is balanced." in site.martlet("rebalance", "--balance").stdout

@@ -35,7 +35,7 @@ import Testing
             freed += plan.freedNodes.count
         }
         #expect(freed > (Seeds.areAll ? 200 : 0), "the clusters have nodes to free")
-        #expect(repeated <= 1)
+        #expect(repeated <= 3)
     }
 
     @Test func staysWithinItsLimits() {

@@ -164,7 +164,7 @@ import Testing
         #expect(host.active.id == "built-in")
         let spread = try directory.load("spread")
         host.activate(spread)
-        #expect(host.active.id == "spread" && host.active.version == "1.0.0")
+        #expect(host.active.id == "spread" && host.active.version == "1.1.0")
         #expect(host.active.sha256 == spread.sha256)
         #expect(host.active.sinceSeconds == 1_800_000_000)
         host.activate(try directory.load("affinity"))

@@ -10,7 +10,7 @@ import Testing
         let directory = try PluginDirectory(id)
         let strategy = try directory.load(id)
         #expect(strategy.id == id)
-        #expect(strategy.version == ["spread": "1.0.0", "bin-packing": "1.2.0", "affinity": "1.1.0"][id])
+        #expect(strategy.version == ["spread": "1.1.0", "bin-packing": "1.3.0", "affinity": "1.1.0"][id])
         #expect(strategy.sha256.count == 64)
         #expect(PluginLoader(directory: directory.path).available() == [id])
     }
@@ -24,6 +24,9 @@ import Testing
         (#"{"nodeAffinity": "1"}"#, "the configuration is not an object of whole numbers"),
         (#"{"nodeAffinity": 1"#, "the configuration is not an object of whole numbers"),
         (#"{"nodeAffinity"#, "the configuration is not an object of whole numbers"),
+        (#"{"byUsage": true, "nodeAffinity": 1}"#, nil), (#"{"byUsage": false}"#, nil),
+        (#"{"byUsage": "true"}"#, "write true or false, without quotes, as the value of byUsage"),
+        (#"{"byUsage": 1}"#, "write true or false, without quotes, as the value of byUsage"),
         (#"{} {}"#, "something follows the configuration"),
         (#"[]"#, "the configuration is not a JSON object"),
         (#""#, "the configuration is not a JSON object"),
@@ -35,6 +38,8 @@ import Testing
 
     @Test(arguments: [
         (#"{"priceLabel": "example.com/price", "fullness": 1, "shape": 2, "replicas": 3, "nodeAffinity": 4}"#, nil),
+        (#"{"targetUtilization": 60}"#, "refuses its configuration: targetUtilization needs byUsage: true"),
+        (#"{"targetUtilization": 60, "byUsage": true}"#, nil),
         (#"{"priceLabel": 1}"#, "refuses its configuration: a label key is not a string"),
         (#"{"priceLabel": ""}"#, #"selects "", which is not a label key"#),
         (#"{"priceLabel": "a b"}"#, #"selects "a b", which is not a label key"#),
@@ -102,8 +107,8 @@ import Testing
             try changed(0, to: 0) == "strategy released-1-0 is no scheduling strategy: "
                 + "its magic number is wrong")
         let speaks = "strategy released-1-0 speaks version"
-        #expect(try changed(4, to: 2) == "\(speaks) 2.0 of the interface, the server 1.3")
-        #expect(try changed(6, to: 4) == "\(speaks) 1.4 of the interface, the server 1.3")
+        #expect(try changed(4, to: 2) == "\(speaks) 2.0 of the interface, the server 1.4")
+        #expect(try changed(6, to: 5) == "\(speaks) 1.5 of the interface, the server 1.4")
         #expect(
             try changed(-4, to: 64) == "strategy released-1-0 exports a constant of 64 bytes, "
                 + "which is too short")

@@ -29,13 +29,14 @@ spec:
               strategy: {type: string, description: The strategy that decides.}
               config: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Settings of the strategy.}
               shadow: {type: string, description: A strategy that is compared with it.}
+              shadowConfig: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Settings of the shadow.}
               promoteAfter:
                 type: string
                 pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'
                 description: Time without a fault after which the shadow becomes the strategy.
               rebalance:
                 type: object
-                description: Whether running pods are moved to free nodes.
+                description: Whether running pods are moved to free nodes or to balance them.
                 properties:
                   surgeOnCordon: {type: boolean}
                   probation: {type: string, pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'}
@@ -66,6 +67,7 @@ spec:
                             phase: {type: string}
                             surge: {type: boolean}
                             opensNode: {type: boolean}
+                            balances: {type: string, enum: [TopologySpread, Zones, Usage]}
                   mode: {type: string, enum: ["Off", Plan, Apply]}
                   maxEvictionsPerHour: {type: integer, format: int32, minimum: 0}
                   maxEvictionsPerNode: {type: integer, format: int32, minimum: 0}
@@ -92,6 +94,8 @@ spec:
                       minAge: {type: string, pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'}
                       headroomPercent: {type: integer, format: int32, minimum: 0, maximum: 99}
                       surviveNodeLoss: {type: boolean}
+                      balance: {type: boolean}
+                      maxUsagePercent: {type: integer, format: int32, minimum: 20, maximum: 100}
                       allow:
                         type: array
                         items: {type: string, enum: [CriticalPods, EmptyDir, Jobs, SingleReplicas, SoftRules]}
@@ -107,7 +111,7 @@ rules:
 - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch]}
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-- {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [list]}
+- {apiGroups: [metrics.k8s.io], resources: [nodes, pods], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

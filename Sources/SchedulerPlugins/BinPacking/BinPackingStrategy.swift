@@ -12,6 +12,8 @@ struct BinPackingStrategy: Strategy {
     var replicas: Int64 = 6
     var rules = SoftRules(weight: 60, factor: 15)
     var nodeLabels: [[UInt8]] = []
+    private var isByUsage: Bool = false
+    private var targetUtilization: Int64?
 
     private var scarcity = Scarcity()
     /// The lowest price per size above 0; nil if no node has a price.
@@ -31,6 +33,19 @@ struct BinPackingStrategy: Strategy {
 
     mutating func select(label key: [UInt8]) { nodeLabels = [key] }
 
+    static var flagSetting: StaticString? { "byUsage" }
+
+    mutating func setFlag(_ isSet: Bool) { isByUsage = isSet }
+
+    var problem: StaticString? {
+        if targetUtilization == 0 { return "targetUtilization is not between 1 and 100" }
+        return targetUtilization != nil && !isByUsage ? "targetUtilization needs byUsage: true" : nil
+    }
+
+    var instance: Instance {
+        isByUsage ? Instance(PackingByUsage(self, targetPercent: targetUtilization ?? 70)) : Instance(self)
+    }
+
     mutating func set(_ name: ConfigName, to value: Int64) -> Bool {
         if name.is("fullness") {
             fullness = value
@@ -38,6 +53,8 @@ struct BinPackingStrategy: Strategy {
             shape = value
         } else if name.is("replicas") {
             replicas = value
+        } else if name.is("targetUtilization") {
+            targetUtilization = value
         } else {
             return rules.set(name, to: value)
         }
@@ -62,6 +79,12 @@ struct BinPackingStrategy: Strategy {
 
     @inline(__always)
     func forEachOwnPart(_ node: Int, _ input: StrategyInput, _ body: (Part) -> Void) {
+        forEachOwnPart(node, input, filled: max(1 - scarcity.left(on: node, input), 0), body)
+    }
+
+    /// - Parameter filled: How full the node would be, from 0 to 1.
+    @inline(__always)
+    func forEachOwnPart(_ node: Int, _ input: StrategyInput, filled: Double, _ body: (Part) -> Void) {
         // A node could be removed if no other pod needs it.
         let pods = input.podCount(node) - input.tiedPodCount(node)
         if scarcity.canStrand {
@@ -77,7 +100,7 @@ struct BinPackingStrategy: Strategy {
         body(Part("NodeCost", weight: Self.nodeCost, raw: 100 - saving, normalized: saving))
         // With prices, the fit of the first pod must not decide which node is used next.
         let isPriced = pods <= 0 && priceMin != nil
-        let full = isPriced ? 0 : Int64(100 * max(1 - scarcity.left(on: node, input), 0))
+        let full = isPriced ? 0 : Int64(100 * filled)
         body(Part("Fullness", weight: fullness, raw: full, normalized: full))
         let left = isPriced ? 0 : input.proportion(node)
         body(Part("Shape", weight: shape, raw: left, normalized: left))

@@ -33,3 +33,8 @@ _Static_assert(offsetof(struct martlet_node_label, value_of_node) == 24, "layout
 _Static_assert(offsetof(struct martlet_pod_label, pods_on_node) == 16, "layout of 1.3");
 _Static_assert(offsetof(struct martlet_label_keys, of_pods) == 16, "layout of 1.3");
 _Static_assert(offsetof(struct martlet_scheduler_plugin, score_devices) == 144, "layout of 1.3");
+
+/* Layout of version 1.4. */
+_Static_assert(offsetof(struct martlet_nodes, used) == 104, "layout of 1.4");
+_Static_assert(offsetof(struct martlet_pod, expected_usage) == 176, "layout of 1.4");
+_Static_assert(offsetof(struct martlet_scheduler_plugin, reads) == 152, "layout of 1.4");

@@ -9,6 +9,13 @@ struct SpreadStrategy: Strategy {
     var leastAllocated: Int64 = 1
     var balancedAllocation: Int64 = 1
     var rules = SoftRules(weight: 2, factor: 1)
+    private var isByUsage: Bool = false
+
+    static var flagSetting: StaticString? { "byUsage" }
+
+    mutating func setFlag(_ isSet: Bool) { isByUsage = isSet }
+
+    var instance: Instance { isByUsage ? Instance(SpreadByUsage(self)) : Instance(self) }
 
     mutating func set(_ name: ConfigName, to value: Int64) -> Bool {
         if name.is("leastAllocated") {

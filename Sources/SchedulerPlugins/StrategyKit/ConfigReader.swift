@@ -10,15 +10,15 @@
     }
 }
 
-/// Parses `{"name": 1, "label": "text", ...}`, the configuration format of this project's strategies.
+/// Parses `{"name": 1, "label": "text", "flag": true, ...}`, the configuration format of this project's strategies.
 @safe public struct ConfigReader {
     /// Largest weight. A larger one would make all other parts irrelevant.
     public static let valueMax: Int64 = 100
 
     private let bytes: UnsafeBufferPointer<UInt8>
     private var position = 0
-    /// The name of the setting that the strategy does not have, if that is the error.
-    private(set) var unknownName: [UInt8] = []
+    /// The name of the setting that follows the error's sentence, if any.
+    private(set) var faultyName: [UInt8] = []
 
     public init(_ bytes: UnsafeBufferPointer<UInt8>) { unsafe self.bytes = bytes }
 
@@ -32,7 +32,7 @@
             guard take(0x7D) else { return "the configuration is not an object of whole numbers" }
         }
         skipSpace()
-        return unsafe position == bytes.count ? nil : "something follows the configuration"
+        return unsafe position == bytes.count ? strategy.problem : "something follows the configuration"
     }
 
     private mutating func readSetting<Settings: Strategy>(into strategy: inout Settings) -> StaticString? {
@@ -42,9 +42,18 @@
             strategy.select(label: unsafe Array(key.bytes))
             return nil
         }
+        if let setting = Settings.flagSetting, name.is(setting) {
+            let isSet: Bool = take(word: "true")
+            guard isSet || take(word: "false") else {
+                faultyName = unsafe Array(name.bytes)
+                return "write true or false, without quotes, as the value of "
+            }
+            strategy.setFlag(isSet)
+            return nil
+        }
         let value = number()
         guard strategy.set(name, to: value ?? 0) else {
-            unknownName = unsafe Array(name.bytes)
+            faultyName = unsafe Array(name.bytes)
             return "the configuration has an unknown setting; remove "
         }
         guard let value else { return "the configuration is not an object of whole numbers" }
@@ -61,6 +70,16 @@
         skipSpace()
         guard unsafe position < bytes.count, unsafe bytes[position] == byte else { return false }
         position += 1
+        return true
+    }
+
+    private mutating func take(word: StaticString) -> Bool {
+        skipSpace()
+        let end: Int = position + word.utf8CodeUnitCount
+        guard unsafe end <= bytes.count,
+            unsafe ConfigName(bytes: UnsafeBufferPointer(rebasing: bytes[position..<end])).is(word)
+        else { return false }
+        position = end
         return true
     }
 

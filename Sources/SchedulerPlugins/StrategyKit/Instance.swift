@@ -10,8 +10,9 @@ public import CSchedulerABI
     fileprivate let podLabels: [CString]
     fileprivate let selfTest: () -> StaticString?
     fileprivate let weights: martlet_weights?
+    fileprivate let furtherReads: UInt64
 
-    private init(_ strategy: some Strategy) {
+    public init(_ strategy: some Strategy) {
         unsafe score = { unsafe strategy.prepared(for: $0).scoreAll($0, $1) }
         unsafe rescore = { unsafe strategy.prepared(for: $0).scoreSome($0, $1, $2) }
         unsafe explain = { unsafe strategy.prepared(for: $1).explain($0, $1, $2, capacity: $3) }
@@ -20,6 +21,7 @@ public import CSchedulerABI
         podLabels = strategy.podLabels.map { CString($0) }
         selfTest = { strategy.selfTest() }
         weights = strategy.kubernetesWeights
+        furtherReads = strategy.furtherReads
     }
 
     /// Implements a strategy's `plugin_create`: applies the configuration to `strategy`, which has its default
@@ -38,10 +40,10 @@ public import CSchedulerABI
         var strategy = strategy
         var reader = unsafe ConfigReader(bytes.assumingMemoryBound(to: UInt8.self))
         if let problem = reader.read(into: &strategy) {
-            return unsafe fail(problem, followedBy: reader.unknownName, error, capacity)
+            return unsafe fail(problem, followedBy: reader.faultyName, error, capacity)
         }
         let made = UnsafeMutablePointer<Instance>.allocate(capacity: 1)
-        unsafe made.initialize(to: Instance(strategy))
+        unsafe made.initialize(to: strategy.instance)
         unsafe instance.pointee = UnsafeMutableRawPointer(made)
         return MARTLET_OK
     }
@@ -134,6 +136,11 @@ public func weights(_ instance: UnsafeMutableRawPointer?, _ weights: UnsafeMutab
     else { return MARTLET_FAILED }
     unsafe weights.pointee = known
     return MARTLET_OK
+}
+
+@c(plugin_reads)
+public func reads(_ instance: UnsafeMutableRawPointer?, _ capabilities: UInt64) -> UInt64 {
+    unsafe capabilities | (Instance.of(instance)?.furtherReads ?? 0)
 }
 
 @c(plugin_label_keys)

@@ -1,7 +1,7 @@
 internal import CSchedulerABI
 
 /// Input for self-tests: two nodes with 4 cores and 8 GiB. On the first, two pods use half of both, and one of
-/// them has the same owner. The second is empty. The new pod requests one core and 2 GiB.
+/// them has the same owner. The second is empty. The new pod requests one core and 2 GiB. All pods use what they request.
 public enum Sample {
     /// Calls `body` with the input, which is valid only during the call.
     public static func withInput(_ body: (StrategyInput) -> Void) {
@@ -46,7 +46,7 @@ public enum Sample {
             resource_count: 4, resource_names: nil, allocatable: allocatable.baseAddress,
             requested: requested.baseAddress, scoring_requested: requested.baseAddress,
             zone_of_node: zones.baseAddress, zone_count: 0, reserved: 0,
-            tied_pods: nil, devices: nil, mix: nil, labels: nil, label_count: 0)
+            tied_pods: nil, devices: nil, mix: nil, labels: nil, label_count: 0, used: requested.baseAddress)
         var spread = unsafe martlet_spread(
             size: UInt32(MemoryLayout<martlet_spread>.size), skew_max: 3, domain_count: 0,
             feasible_domain_count: 2, pod_weight: 1.3862943611198906, domain_of_node: nil,
@@ -63,7 +63,8 @@ public enum Sample {
                         owner_pods: owned.baseAddress, group_pods: owned.baseAddress,
                         notes: notes.baseAddress, is_replica: 0, crowded_node: -1, spread_scores: nil,
                         pod_affinity_scores: nil, node_affinity_scores: nil, taint_scores: nil, device_scores: nil,
-                        host_scores: nil, device_counts: nil, device_shares: nil, labels: nil, label_count: 0)
+                        host_scores: nil, device_counts: nil, device_shares: nil, labels: nil, label_count: 0,
+                        expected_usage: requests.baseAddress)
                     unsafe body(StrategyInput(&nodes, &pod))
                 }
             }

@@ -7,7 +7,8 @@ public struct SoftRules {
     public var nodeAffinity: Int64
     public var taintToleration: Int64
     private let devices: Int64
-    private let factor: Int64
+    /// Each rule counts so many times its weight.
+    public var factor: Int64
 
     /// - Parameters:
     ///   - weight: The default of each rule. Taints count half as much again, as in kube-scheduler.
@@ -59,6 +60,10 @@ extension StrategyInput {
         unsafe pod.spread_scores != nil || pod.pod_affinity_scores != nil || pod.node_affinity_scores != nil
             || pod.taint_scores != nil || pod.device_scores != nil
     }
+
+    /// Whether the pod has spread constraints of its own that are only preferences.
+    @inline(__always)
+    public var prefersSpread: Bool { unsafe pod.spread_scores != nil }
 
     /// The node that would have more than two thirds of the workload's replicas with this pod.
     @inline(__always)

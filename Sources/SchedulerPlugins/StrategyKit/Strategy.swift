@@ -35,6 +35,16 @@ public protocol Strategy {
     static var labelSetting: StaticString? { get }
     /// Sets the value of ``labelSetting``.
     mutating func select(label key: [UInt8])
+    /// The name of the setting whose value is true or false; nil if there is none.
+    static var flagSetting: StaticString? { get }
+    /// Sets the value of ``flagSetting``.
+    mutating func setFlag(_ isSet: Bool)
+    /// Why the settings do not go together; nil if they do.
+    var problem: StaticString? { get }
+    /// The instance for its settings, which may run another strategy.
+    var instance: Instance { get }
+    /// What it reads beyond the capabilities of its library.
+    var furtherReads: UInt64 { get }
     /// The keys of the labels that it reads, in UTF-8.
     var nodeLabels: [[UInt8]] { get }
     var podLabels: [[UInt8]] { get }
@@ -71,10 +81,16 @@ public protocol Strategy {
 extension Strategy {
     public var kubernetesWeights: martlet_weights? { nil }
     public static var labelSetting: StaticString? { nil }
+    public static var flagSetting: StaticString? { nil }
+    public var problem: StaticString? { nil }
+    public var instance: Instance { Instance(self) }
+    public var furtherReads: UInt64 { 0 }
     public var nodeLabels: [[UInt8]] { [] }
     public var podLabels: [[UInt8]] { [] }
 
+    public mutating func set(_ name: ConfigName, to value: Int64) -> Bool { false }
     public mutating func select(label key: [UInt8]) {}
+    public mutating func setFlag(_ isSet: Bool) {}
     public mutating func prepare(_ input: StrategyInput) {}
     public func score(device: Int, on node: Int, _ input: StrategyInput) -> Int32 { 0 }
     public func avoidedNode(_ input: StrategyInput) -> Int? { nil }

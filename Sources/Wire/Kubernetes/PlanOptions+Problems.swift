@@ -36,6 +36,9 @@ extension MartletSchedulingV1.PlanOptions {
         if let percent = headroomPercent, !(0...99).contains(percent) {
             add("headroomPercent", "\(percent)", "a number from 0 to 99")
         }
+        if let percent = maxUsagePercent, !(20...100).contains(percent) {
+            add("maxUsagePercent", "\(percent)", "a number from 20 to 100")
+        }
         if let unknown = allow.first(where: { !Self.permissions.contains($0) }) {
             add("allow", unknown, "any of \(Self.permissions.joined(separator: ", "))")
         }

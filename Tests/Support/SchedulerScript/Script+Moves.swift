@@ -10,6 +10,7 @@ import StrategyHost
 //         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied survive]
 //         [drain=NODE selects=UID:HOST template-label=UID:KEY:VALUE template-volume=UID:NAME]
 //         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
+//         [balance max-usage=80]
 //     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME surge=UID]
 //     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
 //     release all, moves all, nominations
@@ -62,6 +63,9 @@ extension Script {
         }
         answers += plan.freedNodes.map { "free \($0)" }
         answers += plan.keptNodes.map { "keep \($0.name) \($0.cause.reason.rawValue): \($0.cause.message)" }
+        answers += plan.imbalances.map { found in
+            "\(found.reason.rawValue) \(found.subject): \(found.message)\(found.obstacle.map { "; remains: \($0)" } ?? "")"
+        }
         if words.says("risks") {
             answers += plan.risks.map { "risk \($0.reason.rawValue) \($0.workload): \($0.message)" }
         }
@@ -96,7 +100,7 @@ extension Script {
         for parts in words.all("template-volume").map({ $0.split(separator: ":").map(String.init) }) {
             contents.owners[parts[0], default: OwnerDescription(replicas: 1)].templateVolumes = [parts[1]]
         }
-        for (name, amounts) in try words.cores("uses") { contents.usage[podName(name)] = amounts }
+        for (name, amounts) in try words.cores("uses") { contents.usage.pods[podName(name)] = amounts.cpuAndMemory }
         return contents
     }
 }
@@ -140,6 +144,8 @@ extension Words {
         options.ageSecondsMin = try amount("min-age") ?? 0
         options.headroomPercent = Int(try amount("headroom") ?? 0)
         options.survivesNodeLoss = says("survive")
+        options.balances = says("balance")
+        options.usagePercentMax = Int(try amount("max-usage") ?? 80)
         options.assumesRemedies = says("remedied")
         return options
     }

@@ -3,7 +3,8 @@ import { parseSelector, selectorText } from "../lib/selector.js";
 
 /** @typedef {import("../lib/selector.js").Selector} Selector */
 /** @typedef {{nodeSelector?: Selector, namespaceSelector?: Selector, podSelector?: Selector, minAge?: string,
- *   headroomPercent?: number, surviveNodeLoss?: boolean, allow?: string[]}} Options */
+ *   headroomPercent?: number, surviveNodeLoss?: boolean, allow?: string[], balance?: boolean,
+ *   maxUsagePercent?: number}} Options */
 /** @typedef {{schedule?: string, duration?: string, timeZone?: string}} TimeWindow */
 /** Two fields of spec.rebalance.
  * @typedef {{options?: Options, windows?: TimeWindow[]}} Scope */
@@ -32,6 +33,8 @@ export function scopeOf(form) {
     ...Object.fromEntries(selectors.map(([name]) => [name, parseSelector(text(name) ?? "")])),
     minAge: text("minAge"),
     headroomPercent: Number(text("headroomPercent")) || undefined,
+    maxUsagePercent: Number(text("maxUsagePercent")) || undefined,
+    balance: form.has("balance") || undefined,
     surviveNodeLoss: form.has("surviveNodeLoss") || undefined,
     allow: allow.length ? allow : undefined,
   };
@@ -52,9 +55,11 @@ const hasValues = (fields) => Object.values(fields).some(Boolean);
  * @param {Scope} scope */
 export function summaryOf({ options = {}, windows = [] }) {
   return [
+    options.balance && "Balances instead of freeing nodes",
     ...selectors.map(([name, title]) => selectorText(options[name]) && `${title}: ${selectorText(options[name])}`),
     options.minAge && `Minimum age: ${options.minAge}`,
     options.headroomPercent && `Headroom: ${options.headroomPercent}\u00a0%`,
+    options.maxUsagePercent && `Usage limit: ${options.maxUsagePercent}\u00a0%`,
     options.surviveNodeLoss && "Survives a node loss",
     options.allow?.length && `Allowed: ${options.allow.join(", ")}`,
     ...windows.map(({ schedule, duration, timeZone = "UTC" }) => `Window: ${schedule} ${timeZone}, for ${duration}`),

@@ -2,7 +2,7 @@
 import { count } from "../lib/format.js";
 
 /** @typedef {{namespace: string, name: string, from: string, to: string, makesRoomFor?: string, phase?: string,
- *   surge?: boolean}} Move */
+ *   surge?: boolean, balances?: string}} Move */
 /** @typedef {{survives: boolean, survivesBefore: boolean, message?: string}} LossCheck */
 /** @typedef {{risks?: {reason: string, workload: string, message: string}[], nodeLoss?: LossCheck,
  *   zoneLoss?: LossCheck}} Assessment */
@@ -12,7 +12,7 @@ import { count } from "../lib/format.js";
 /** The status of a SchedulingSimulation. `isLocal` says that the console has computed it.
  * @typedef {{moves?: Move[], freedNodes?: string[], keptNodes?: {name: string, reason: string, message: string}[],
  *   lostRedundancy?: Loss[], pods?: {namespace: string, name: string, node?: string}[], isLocal?: boolean,
- *   openedNodes?: string[],
+ *   openedNodes?: string[], imbalances?: {subject: string, message: string, obstacle?: string}[],
  *   summary: {moved: number, unschedulable: number, minNodes?: number, before: Use, after: Use}} & Assessment} Outcome */
 /** @typedef {{phase?: string, message?: string, plannedMoves?: number, completedMoves?: number, moves?: Move[],
  *   evictions?: number, freedNodes?: number, evictionsLastHour?: number,
@@ -23,6 +23,7 @@ import { count } from "../lib/format.js";
 
 /** The default of spec.rebalance.maxEvictionsPerHour. */
 const evictionsPerHourDefault = 60;
+const imbalancesMax = 3;
 
 /** @param {Policy | undefined} policy */
 export const hourlyLimitOf = (policy) => policy?.spec?.rebalance?.maxEvictionsPerHour ?? evictionsPerHourDefault;
@@ -79,16 +80,28 @@ export function stepsOf({ moves = [] }) {
   /** @type {Map<string, Move[]>} */
   const steps = new Map();
   for (const move of moves) {
-    const goal = move.makesRoomFor ? `Make room for ${move.makesRoomFor}` : `Free ${move.from}`;
+    const goal = goalOf(move);
     if (!steps.get(goal)?.push(move)) steps.set(goal, [move]);
   }
   return [...steps];
 }
 
+/** @param {Move} move */
+function goalOf({ makesRoomFor, balances, from }) {
+  if (balances) return balances === "Usage" ? `Relieve ${from}` : "Spread replicas evenly";
+  return makesRoomFor ? `Make room for ${makesRoomFor}` : `Free ${from}`;
+}
+
 /** What a plan achieves, in a few sentences.
  *
  * @param {Outcome} plan */
-export function effectOf({ moves = [], freedNodes = [], openedNodes = [], keptNodes = [], summary }) {
+export function effectOf({ moves = [], freedNodes = [], openedNodes = [], keptNodes = [], imbalances = [], summary }) {
+  if (imbalances.length) return [
+    moves.length ? `${count(moves.length, "eviction")} for a better balance.` : "No move helps.",
+    ...imbalances.slice(0, imbalancesMax).map(({ subject, message, obstacle }) =>
+      `${subject}: ${message}${obstacle ? `; this remains: ${obstacle}` : ""}.`),
+    imbalances.length > imbalancesMax && `And ${imbalances.length - imbalancesMax} more.`,
+  ].filter(Boolean).join(" ");
   const { before, minNodes } = summary;
   const [free, make] = moves.length === 1 ? ["frees", "makes"] : ["free", "make"];
   const helped = new Set(moves.flatMap(({ makesRoomFor }) => makesRoomFor ?? [])).size;
@@ -98,7 +111,7 @@ export function effectOf({ moves = [], freedNodes = [], openedNodes = [], keptNo
   ].filter(Boolean).join(" and ") || `${free} no node`;
   const isLimited = keptNodes.some(({ reason }) => reason === "EvictionLimit");
   return [
-    moves.length ? `${count(moves.length, "eviction")} ${goals}.` : "The plan frees no node.",
+    moves.length ? `${count(moves.length, "eviction")} ${goals}.` : "The plan moves no pod.",
     openedNodes.length > 0 && `The plan starts to use ${count(openedNodes.length, "empty node")}.`,
     isLimited && "A higher eviction limit may free more.",
     minNodes && `The pods' requests need at least ${count(minNodes, "node")}.`,

@@ -18,7 +18,7 @@ function replacing(old, next) {
 async function write(policy, spec, rebalance) {
   const patch = { spec: { strategy: spec.strategy || null, config: replacing(policy?.spec?.config, spec.config), rebalance } };
   // A strategy is not compared with itself.
-  if (policy?.spec?.shadow === spec.strategy) Object.assign(patch.spec, { shadow: null, promoteAfter: null });
+  if (policy?.spec?.shadow === spec.strategy) Object.assign(patch.spec, { shadow: null, shadowConfig: null, promoteAfter: null });
   try {
     return await merge(`${collection}/default`, patch);
   } catch (error) {
@@ -72,4 +72,7 @@ export async function undo(policy) {
 }
 
 /** Compares a strategy in the background, without effect; null ends that. */
-export const shadow = (name) => merge(`${collection}/default`, { spec: { shadow: name, promoteAfter: null } });
+export function shadow(policy, spec) {
+  const shadowConfig = replacing(policy?.spec?.shadowConfig, spec?.config);
+  return merge(`${collection}/default`, { spec: { shadow: spec?.strategy ?? null, shadowConfig, promoteAfter: null } });
+}

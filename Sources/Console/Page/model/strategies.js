@@ -1,4 +1,5 @@
 // The strategies that come with Martlet, with their weights and defaults as in docs/strategies.md.
+// Those with usageWeights have the setting byUsage, which these weights need.
 
 export const builtIn = {
   spread: {
@@ -11,10 +12,12 @@ export const builtIn = {
       nodeAffinity: 2,
       taintToleration: 3,
     },
+    usageWeights: {},
   },
   "bin-packing": {
     about: "Prefers full nodes, so that other nodes stay empty.",
     weights: { fullness: 20, shape: 3, replicas: 6, podTopologySpread: 60, interPodAffinity: 60, nodeAffinity: 60, taintToleration: 90 },
+    usageWeights: { targetUtilization: 70 },
   },
   affinity: {
     about: "Co-locates the pods of an application.",
@@ -35,9 +38,13 @@ export const builtIn = {
 /** What a strategy's name means in the policy: nothing is spread. */
 export const strategyOf = (spec) => spec?.strategy || "spread";
 
-/** A strategy's weights that differ from its defaults; undefined without any. */
-export function configOf(name, weights) {
-  const defaults = builtIn[name]?.weights ?? {};
-  const changed = Object.entries(weights ?? {}).filter(([key, value]) => value !== defaults[key]);
+/** The defaults of the weights that a strategy has with this configuration. */
+export const weightsOf = (name, config) => ({ ...builtIn[name]?.weights, ...config?.byUsage && builtIn[name]?.usageWeights });
+
+/** A strategy's settings that have an effect and differ from its defaults; undefined without any. */
+export function configOf(name, settings) {
+  const defaults = { byUsage: false, ...weightsOf(name, settings) };
+  const changed = Object.entries(settings ?? {}).filter(([key, value]) => value !== defaults[key]
+    && (settings.byUsage || !(key in (builtIn[name]?.usageWeights ?? {}))));
   return changed.length ? Object.fromEntries(changed) : undefined;
 }

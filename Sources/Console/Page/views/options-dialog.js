@@ -11,12 +11,17 @@ import { ask } from "./parts.js";
  * @returns {Promise<Scope | undefined>} undefined if the user cancels */
 export function editOptions({ options = {}, windows = [] }, validate) {
   const content = h("div.plan.plan-options", {},
+    group("Goal", h("label.toggle", {},
+      h("input", { type: "checkbox", name: "balance", checked: options.balance }),
+      "Even out skewed workloads and overloaded nodes, instead of freeing nodes")),
     group("Label selectors", h("div.inputs", {}, selectors.map(([name, title]) =>
       field(title, { name, value: selectorText(options[name]), placeholder: "all" })))),
     group("Margin", h("div.inputs", {},
       field("Minimum age, such as 30m", { name: "minAge", value: options.minAge }),
       field("Headroom on targets, %",
-        { name: "headroomPercent", value: options.headroomPercent, type: "number", min: 0, max: 99 }))),
+        { name: "headroomPercent", value: options.headroomPercent, type: "number", min: 0, max: 99 }),
+      field("Usage limit of nodes, %",
+        { name: "maxUsagePercent", value: options.maxUsagePercent, type: "number", min: 20, max: 100, placeholder: "80" }))),
     group("Node loss", h("label.toggle", {},
       h("input", { type: "checkbox", name: "surviveNodeLoss", checked: options.surviveNodeLoss }),
       "Keep room for the pods of any one node")),

@@ -70,6 +70,7 @@ export class Placement {
     const feasible = feasibleNodes(status);
     const rejected = (status.nodes ?? []).filter((node) => node.score === undefined);
     return [
+      status.expectedUsage && h("p", {}, `It is expected to use ${usageText(status.expectedUsage)}.`),
       feasible.length > 0 && scores(feasible, status),
       rejected.length > 0 && [h("h3", {}, `It does not fit on ${count(rejected.length, "node")}`), reasons(rejected)],
       status.isLocal && h("p.hint", {}, `Computed by the console with the strategy ${scorerOf(status)}. `,
@@ -132,8 +133,11 @@ function scores(feasible, status) {
   ];
 }
 
-function scoreRow({ name, score, scores: parts = {} }, isOwn, leads, most) {
-  const title = Object.entries(parts).map(([part, value]) => `${part} ${value}`).join("\n");
+const usageText = ({ cpu, memory }) => `${cpu} CPU and ${memory} of memory`;
+
+function scoreRow({ name, score, scores: parts = {}, usage }, isOwn, leads, most) {
+  const title = Object.entries(parts).map(([part, value]) => `${part} ${value}`)
+    .concat(usage ? `Uses ${usageText(usage)}` : []).join("\n");
   return h("tr", { class: isOwn ? "own" : "", title },
     h("th", { scope: "row" }, h("a", { href: link(["nodes"], { node: name }) }, name)),
     h("td", {}, leads.length > 0 && h("span.stack", {},

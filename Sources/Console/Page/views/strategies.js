@@ -8,7 +8,7 @@ import { consolidationOf, hourlyLimitOf, lossText } from "../model/plan.js";
 import { summaryOf } from "../model/plan-options.js";
 import { choose, former, shadow, startRebalancing, stopRebalancing, undo } from "../model/policy.js";
 import { simulate } from "../model/simulation.js";
-import { builtIn, configOf, strategyOf } from "../model/strategies.js";
+import { builtIn, configOf, strategyOf, weightsOf } from "../model/strategies.js";
 import { libraries } from "./libraries.js";
 import { editOptions } from "./options-dialog.js";
 import { busy, chip, failed, say } from "./parts.js";
@@ -50,7 +50,8 @@ export function open(main, { cluster, rights }) {
 
   /** The weights that were moved here; otherwise those of the policy, if it has this strategy. */
   function configNow(name) {
-    const config = name === strategyOf(policy()?.spec) ? policy()?.spec?.config : undefined;
+    const { spec } = policy() ?? {};
+    const config = name === strategyOf(spec) ? spec?.config : name === spec?.shadow ? spec.shadowConfig : undefined;
     return weights.has(name) ? configOf(name, { ...config, ...weights.get(name) }) : config;
   }
 
@@ -95,12 +96,12 @@ export function open(main, { cluster, rights }) {
   }
 
   function sliders(name) {
-    const defaults = builtIn[name]?.weights ?? {};
+    const defaults = weightsOf(name, configNow(name));
     const current = { ...defaults, ...configNow(name), ...draggedWeights.get(name) };
     return Object.keys(defaults).map((key) => h("label", { "data-key": `${name} ${key}` },
       h("span", {}, key),
       h("input", {
-        type: "range", min: 0, max: 100, value: current[key], "aria-label": key,
+        type: "range", min: key === "targetUtilization" ? 1 : 0, max: 100, value: current[key], "aria-label": key,
         oninput: (event) => {
           draggedWeights.set(name, { ...draggedWeights.get(name), [key]: Number(event.target.value) });
           update();
@@ -111,6 +112,17 @@ export function open(main, { cluster, rights }) {
         },
       }),
       h("output", {}, String(current[key]))));
+  }
+
+  function usageToggle(name) {
+    const onchange = ({ target }) => {
+      draggedWeights.set(name, { ...draggedWeights.get(name), byUsage: target.checked });
+      weights.set(name, draggedWeights.get(name));
+      compute(name);
+    };
+    return h("label", { "data-key": `${name} byUsage`, title: "Score nodes by their measured CPU and memory usage" },
+      h("span", {}, "byUsage"),
+      h("input", { type: "checkbox", checked: Boolean(configNow(name)?.byUsage), onchange }));
   }
 
   function settings(name) {
@@ -125,6 +137,7 @@ export function open(main, { cluster, rights }) {
         h("input", { type: "number", min: 1, max: 1_000_000, required: true, value: hourlyLimit(), onchange: setLimit })),
       h("label", {}, h("span", {}, "Another strategy"),
         h("input", { placeholder: "name", onchange: (event) => setParameters({ try: event.target.value.trim() }) })),
+      builtIn[name]?.usageWeights && usageToggle(name),
       sliders(name));
   }
 
@@ -165,7 +178,8 @@ export function open(main, { cluster, rights }) {
         `Use ${name} for new pods${isRebalancing ? " and rebalancing" : ""}`),
       !isChosen && h("button", {
         title: "A shadow decides nothing. The policy counts how often it would have chosen another node.",
-        onclick: act(() => shadow(isShadow ? null : name), isShadow ? "The shadow is removed." : `${name} runs as a shadow.`),
+        onclick: act(() => shadow(policy(), isShadow ? null : spec),
+          isShadow ? "The shadow is removed." : `${name} runs as a shadow.`),
       }, isShadow ? "Remove the shadow" : "Run as a shadow"),
       old && h("button", { onclick: goBack }, `Undo: back to ${strategyOf(old)}`),
     ];

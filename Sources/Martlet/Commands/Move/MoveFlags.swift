@@ -16,7 +16,7 @@ import Wire
 /// The flags that `martlet drain` and `martlet rebalance` share, and how both run.
 struct MoveFlags: ParsableArguments {
     private static let booleans: Set<String> = [
-        "--dry-run", "--force", "--ignore-daemonsets", "--delete-emptydir-data", "--disable-eviction",
+        "--dry-run", "--force", "--ignore-daemonsets", "--delete-emptydir-data", "--disable-eviction", "--balance",
     ]
 
     @OptionGroup var cluster: KubeconfigOptions
@@ -48,28 +48,20 @@ struct MoveFlags: ParsableArguments {
 
     func settings() throws -> MoveSettings {
         var settings = MoveSettings()
-        settings.probation = try Self.duration(probation, flag: "--probation")
-        settings.timeout = try Self.duration(timeout, flag: "--timeout")
+        settings.probation = try Duration(flag: "--probation", probation)
+        settings.timeout = try Duration(flag: "--timeout", timeout)
         if settings.timeout == .zero { settings.timeout = nil }
         settings.isDryRun = dryRun
         return settings
     }
 
-    private static func duration(_ text: String, flag: String) throws -> Duration {
-        guard let parsed = try? GoDuration(parsing: text), parsed.nanoseconds >= 0 else {
-            throw ValidationError("\(flag) takes a duration such as 30s, not \(text)")
-        }
-        return parsed.duration
-    }
-
     /// - Parameter listsAll: Whether long lists are shown completely.
     func run(_ settings: MoveSettings, listsAll: Bool) async throws {
         let config: Kubeconfig = try await cluster.load()
-        let client: HTTPAPIClient
-        do throws(TLSError) { client = try HTTPAPIClient(config, userAgent: "martlet/\(Martlet.version)") } catch {
-            throw SettingError("--kubeconfig", "\(error)")
-        }
-        let text = MoveText(isDrain: settings.drain != nil, listsAll: listsAll)
+        let client: HTTPAPIClient = try HTTPAPIClient(ofCommandWith: config)
+        let text = MoveText(
+            goal: settings.drain != nil ? .drain : settings.plan.options?.balance == true ? .balance : .pack,
+            listsAll: listsAll)
         let terminal = MoveTerminal(
             text, output: json ? STDERR_FILENO : STDOUT_FILENO, isConfirmed: yes, timeout: settings.timeout)
         let (report, outcome): (MoveReport, MoveCommand.Outcome)

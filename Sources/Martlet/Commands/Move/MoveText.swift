@@ -9,8 +9,12 @@ struct MoveText: Sendable {
     /// Lists are cut after this number of entries.
     private static let shownMax = 50
 
-    let isDrain: Bool
+    enum Goal { case drain, pack, balance }
+
+    let goal: Goal
     let listsAll: Bool
+
+    private var isDrain: Bool { goal == .drain }
 
     func plan(_ report: MoveReport) -> [String] {
         let pods: [[String]] = report.pods.map {
@@ -20,7 +24,8 @@ struct MoveText: Sendable {
         let risks: [[String]] = report.plan.risks.map { [$0.workload, $0.message] }
         let downtime: [String] = report.downtime.map { "  \($0)" }
         let sections: [[String]] = [
-            summary(report), table(["POD", "FROM", "TO", "BY", "REASON"], pods),
+            summary(report), table(AdviceText.imbalanceHead, report.plan.imbalances.map(\.row)),
+            table(["POD", "FROM", "TO", "BY", "REASON"], pods),
             table(["NODE", "STAYS BECAUSE"], kept),
             table(["WORKLOAD", "RISK"], risks),
             downtime.isEmpty ? ["No workload has downtime."] : ["These workloads have downtime:"] + downtime,
@@ -37,10 +42,20 @@ struct MoveText: Sendable {
             return ["The drain removes \(moved) (\(ways)), and leaves \(count(.stay))."]
                 + (victims.isEmpty ? [] : ["For lack of room, replacements are expected to preempt \(victims)."])
         }
-        guard !report.pods.isEmpty else { return ["No node can be freed."] }
+        let found: [MartletSchedulingV1.Imbalance] = report.plan.imbalances
+        guard !report.pods.isEmpty else {
+            return [
+                goal == .pack ? "No node can be freed." : found.isEmpty ? "The cluster is balanced." : "No move helps."
+            ]
+        }
         let nodes = "\(report.plan.freedNodes.count) of \(report.plan.summary.before.nodesInUse.counting("node"))"
-        var lines: [String] = ["Moving \(moved) (\(ways)) frees \(nodes) in use."]
-        if let loss = report.plan.nodeLoss, !loss.survives { lines.append("Afterwards, \(loss.message).") }
+        let repaired = "\(found.count(where: \.obstacle.isEmpty)) of \(found.count.counting("imbalance"))"
+        var lines: [String] = [
+            "Moving \(moved) (\(ways)) \(goal == .pack ? "frees \(nodes) in use" : "repairs \(repaired)")."
+        ]
+        if let loss = report.plan.nodeLoss, !loss.survives, goal == .pack || loss.survivesBefore {
+            lines.append("Afterwards, \(loss.message).")
+        }
         if count(.eviction) > 0 {
             lines.append("After an eviction, the cluster's scheduler may choose another node than the plan.")
         }
@@ -57,7 +72,8 @@ struct MoveText: Sendable {
         }
         let remaining: [MoveReport.Pod] = report.remaining(after: outcome)
         let left = "\(report.pods.count - remaining.count) of \(report.pods.count.counting("pod")) removed"
-        let head: String = isDrain ? "\(left)." : "\(left), which frees \(report.freedNodes.count.counting("node"))."
+        let head: String =
+            goal != .pack ? "\(left)." : "\(left), which frees \(report.freedNodes.count.counting("node"))."
         return ["", head]
             + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
     }

@@ -50,6 +50,8 @@ struct Advice {
     let idleNodes: Int
     /// The best strategy's plan if all obstacles were removed; nil without obstacles.
     var remedied: Simulation?
+    /// The plan that balances the cluster as it is.
+    var balanced: Simulation?
 
     var now: MartletSchedulingV1.ClusterUse { best.plan.summary.before }
 
@@ -213,6 +215,10 @@ struct Advice {
         fields.add("pendingPods", json: JSONFields.list(pending.map(\.json)))
         fields.add("notes", json: JSONFields.list((gaps + notes).map(JSONFields.quoted)))
         fields.add("gaps", json: JSONFields.list(gaps.map(JSONFields.quoted)))
+        if let balanced {
+            fields.add("imbalances", json: JSONFields.list(balanced.imbalances.map(\.tree.jsonText)))
+            fields.add("balancingMoves", json: JSONFields.list(balanced.moves.map(\.tree.jsonText)))
+        }
         if let remedied { fields.add("withRemedies", json: remedied.summary.tree.jsonText) }
         return fields.object
     }

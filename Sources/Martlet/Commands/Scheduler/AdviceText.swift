@@ -24,7 +24,8 @@ struct AdviceText {
     var lines: [String] {
         let sections: [[String]] = [
             advice.gaps.isEmpty ? [] : ["The input may be partial"] + advice.gaps.map { "  \($0)" },
-            summary, losses, comparison, freedNodes, risks, obstacles, keptNodes, listsAll ? moves : [], pendingPods,
+            summary, imbalances, losses, comparison, freedNodes, risks, obstacles, keptNodes, listsAll ? moves : [],
+            pendingPods,
             lostRedundancy,
             advice.notes.isEmpty ? [] : ["Notes"] + advice.notes.map { "  \($0)" },
         ]
@@ -215,6 +216,15 @@ struct AdviceText {
         return list("Moves, in order", ["POD", "FROM", "TO", "BY", ""], rows)
     }
 
+    static let imbalanceHead: [String] = ["WORKLOAD OR NODE", "IMBALANCE", "REMAINS BECAUSE"]
+
+    private var imbalances: [String] {
+        guard let balanced = advice.balanced, !balanced.imbalances.isEmpty else { return [] }
+        let moves: String = balanced.moves.count.counting("move")
+        return list("Imbalances", Self.imbalanceHead, balanced.imbalances.map(\.row))
+            + (balanced.moves.isEmpty ? [] : ["  martlet rebalance --balance would make \(moves)."])
+    }
+
     private var pendingPods: [String] {
         guard !advice.pending.isEmpty else { return [] }
         var lines: [String] = ["Pending pods"]
@@ -285,4 +295,9 @@ struct AdviceText {
         return lines + [""]
             + table([head] + rows.map { ["\($0.count)", $0.result, $0.node.name, $0.node.change] }, indent: "")
     }
+}
+
+extension MartletSchedulingV1.Imbalance {
+    /// For ``AdviceText/imbalanceHead``.
+    var row: [String] { [subject, message, obstacle] }
 }

@@ -52,10 +52,7 @@ struct ClusterObjects {
 
     init(of config: Kubeconfig) async throws {
         source = config.authority
-        let client: HTTPAPIClient
-        do throws(TLSError) { client = try HTTPAPIClient(config, userAgent: "martlet/\(Martlet.version)") } catch {
-            throw SettingError("--kubeconfig", "\(error)")
-        }
+        let client: HTTPAPIClient = try HTTPAPIClient(ofCommandWith: config)
         let listing: ClusterListing
         do throws(APIError) {
             listing = try await ClusterListing(from: client) { Progress.show("Listing \($0): \($1)") }

@@ -20,17 +20,23 @@ struct PlanFlags: ParsableArguments {
         help: ArgumentHelp("Part of each target's CPU and memory that stays free. (default: 0)", valueName: "percent"))
     var headroomPercent: Int?
     @Option(
+        help: ArgumentHelp(
+            "Measured CPU or memory usage above which a node is overloaded. Moves keep their targets up to ten points "
+                + "below it. (default: 80)", valueName: "percent"))
+    var maxUsagePercent: Int?
+    @Option(
         help: ArgumentHelp("Also plan these moves: \(permissions). Takes a comma-separated list.", valueName: "moves"))
     var allow: [String] = []
     @Flag(
         inversion: .prefixedNo,
         help:
-            "Keep room for the pods of any one node on the others that stay in use. (default: only for martlet rebalance)"
+            "Keep room for the pods of any one node on the others that stay in use. (default: only when martlet rebalance frees nodes)"
     )
     var surviveNodeLoss: Bool?
 
     var isSet: Bool {
-        maxEvictions != nil || headroomPercent != nil || !allow.isEmpty || surviveNodeLoss != nil
+        maxEvictions != nil || headroomPercent != nil || maxUsagePercent != nil || !allow.isEmpty
+            || surviveNodeLoss != nil
             || [nodeSelector, namespaceSelector, podSelector, minAge].contains { $0 != nil }
     }
 
@@ -44,6 +50,7 @@ struct PlanFlags: ParsableArguments {
         options.podSelector = try Self.selector(podSelector, flag: "--pod-selector")
         options.minAge = minAge
         options.headroomPercent = headroomPercent
+        options.maxUsagePercent = maxUsagePercent
         options.surviveNodeLoss = surviveNodeLoss ?? survivingByDefault
         options.allow = allow.flatMap { $0.split(separator: ",") }.map { String($0) }
         if let problem = options.problems.first {

@@ -14,7 +14,8 @@ extension SchedulerCommand {
     /// `martlet scheduler advise`: what each strategy would save on any cluster.
     struct Advise: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show which nodes of any Kubernetes cluster could be freed, and why pods are pending.",
+            abstract:
+                "Show which nodes of any Kubernetes cluster could be freed, what is out of balance, and why pods are pending.",
             discussion: """
                 Only lists objects, and changes nothing. Needs no Martlet server.
 
@@ -88,6 +89,9 @@ extension SchedulerCommand {
                         advice.best.strategy, try plan.spec(), simulator, assumingRemedies: true
                     ).value
                 }
+                var balancing: MartletSchedulingV1.ConsolidationSpec = try plan.spec()
+                balancing.options?.balance = true
+                advice.balanced = try await simulate(PluginHost.builtInID, balancing, simulator).value
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
             }
             Progress.clear()
@@ -114,7 +118,7 @@ extension SchedulerCommand {
         ) -> Task<Advice.Simulation, any Error> {
             let spec = MartletSchedulingV1.SchedulingSimulationSpec {
                 $0.strategy = id
-                $0.config = config.map { RawJSON(bytes: Array($0.utf8)) }
+                if id != PluginHost.builtInID { $0.config = config.map { RawJSON(bytes: Array($0.utf8)) } }
                 $0.consolidate = plan
             }
             return Task.detached {

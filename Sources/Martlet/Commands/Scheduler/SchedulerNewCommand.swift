@@ -23,11 +23,23 @@ extension SchedulerCommand {
         enum Example: String, CaseIterable, ExpressibleByArgument {
             case minimal
             case gpuSharing = "gpu-sharing"
+            case usage
+
+            var template: strategy_file {
+                switch self {
+                case .minimal: strategy_c
+                case .gpuSharing: strategy_gpu_sharing
+                case .usage: strategy_usage
+                }
+            }
         }
 
         @Argument(help: "Name of the strategy: lower-case letters, digits and hyphens.") var name: String
         @Option(help: "Language of the source file.") var language = Language.c
-        @Option(help: "What to start from: minimal prefers free CPU, gpu-sharing (C only) packs parts of GPUs.")
+        @Option(
+            help: ArgumentHelp(
+                "What to start from: minimal prefers free CPU. Only in C, gpu-sharing packs parts of GPUs, and usage "
+                    + "prefers idle CPU."))
         var example = Example.minimal
 
         func validate() throws {
@@ -44,7 +56,7 @@ extension SchedulerCommand {
 
         func run() throws {
             let source = language == .c ? "\(name).c" : "\(name).rs"
-            let template = language == .rust ? strategy_rust : example == .minimal ? strategy_c : strategy_gpu_sharing
+            let template = language == .rust ? strategy_rust : example.template
             guard unsafe mkdir(name, 0o777) == 0 else {
                 guard errno == EEXIST else { throw FileError("create the directory", name) }
                 throw StoreCommandError(description: "\(name) already exists; choose another name or remove it")

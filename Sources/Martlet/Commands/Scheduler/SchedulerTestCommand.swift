@@ -82,6 +82,7 @@ extension SchedulerCommand {
                 row("services: pending pods, of 999") { "\($0.servicePodsPending)" },
                 row("whole GPUs: allocated at saturation") { "\(rounded($0.gpusAllocated)) %" },
                 row("shared GPUs: allocated at saturation") { "\(rounded($0.sharedGPUsAllocated)) %" },
+                row("usage: busiest node, of the mean") { "\(Int((100 * $0.busiestNode).rounded())) %" },
             ])
             let average = microseconds(report.total / max(report.decisions, 1))
             lines += [
@@ -107,6 +108,7 @@ extension SchedulerCommand {
             fields.add("pendingPods", json: "\(column.quality.servicePodsPending)")
             fields.add("gpuAllocationPercent", json: "\(rounded(column.quality.gpusAllocated))")
             fields.add("sharedGPUAllocationPercent", json: "\(rounded(column.quality.sharedGPUsAllocated))")
+            fields.add("busiestNodePercent", json: "\(rounded(100 * column.quality.busiestNode))")
             return fields.object
         }
 

@@ -25,6 +25,7 @@ int32_t plugin_weights(void *instance, struct martlet_weights *weights);
 void plugin_label_keys(void *instance, struct martlet_label_keys *keys);
 int32_t plugin_score_devices(void *instance, const struct martlet_nodes *nodes,
                              const struct martlet_pod *pod, uint32_t node, int32_t *scores);
+uint64_t plugin_reads(void *instance, uint64_t capabilities);
 
 #define MARTLET_PLUGIN_TABLE(ID, VERSION, CAPABILITIES)                                            \
     extern const struct martlet_scheduler_plugin martlet_scheduler_plugin;                         \
@@ -46,6 +47,7 @@ int32_t plugin_score_devices(void *instance, const struct martlet_nodes *nodes,
         .weights = plugin_weights,                                                                 \
         .label_keys = plugin_label_keys,                                                           \
         .score_devices = plugin_score_devices,                                                     \
+        .reads = plugin_reads,                                                                     \
     }
 
 #endif

@@ -39,7 +39,7 @@
 /* "MSCH" as it stands in memory on a little-endian machine. */
 #define MARTLET_SCHEDULER_MAGIC 0x4843534DU
 #define MARTLET_SCHEDULER_ABI_MAJOR 1
-#define MARTLET_SCHEDULER_ABI_MINOR 3
+#define MARTLET_SCHEDULER_ABI_MINOR 4
 
 /* Scores run from 0, the worst, to this. */
 #define MARTLET_SCORE_MAX 1000000
@@ -61,6 +61,8 @@
 #define MARTLET_READS_HOST_SCORES 32ULL /* host_scores */
 #define MARTLET_READS_DEVICES 64ULL     /* devices, device_counts, device_shares */
 #define MARTLET_READS_MIX 128ULL        /* mix */
+/* Since 1.4: */
+#define MARTLET_READS_USAGE 256ULL /* used, expected_usage */
 
 /* A whole device. Parts of a device are counted in millionths. Since 1.3. */
 #define MARTLET_DEVICE_WHOLE 1000000
@@ -199,6 +201,14 @@ struct martlet_nodes {
     const struct martlet_node_label *const *labels;
     /* Number of pointers in labels. */
     uint64_t label_count;
+
+    /* Since 1.4: */
+
+    /* Rows cpu and memory: what each node really uses, according to the metrics API. Smoothed over
+     * about a minute. A pod that has not been measured yet counts with its expected_usage from the
+     * moment at which it is placed. Without fresh metrics, this equals scoring_requested. After
+     * each measurement the host calls `score`, not `rescore`. */
+    const int64_t *used;
 };
 
 /* Keep pods of one kind apart over the domains of a topology, as far as possible. */
@@ -281,6 +291,13 @@ struct martlet_pod {
     const struct martlet_pod_label *const *labels;
     /* Number of pointers in labels. */
     uint64_t label_count;
+
+    /* Since 1.4: */
+
+    /* cpu and memory that the pod will probably use: the mean of the measured pods of its workload,
+     * or else scoring_requests times the part of their requests that all measured pods use.
+     * NULL in `order`. */
+    const int64_t *expected_usage;
 };
 
 /* One part of a node's score, for people to read. */
@@ -411,6 +428,10 @@ struct martlet_scheduler_plugin {
      * Since 1.3. */
     int32_t (*score_devices)(void *instance, const struct martlet_nodes *nodes,
                              const struct martlet_pod *pod, uint32_t node, int32_t *scores);
+
+    /* Returns the MARTLET_READS_... of an instance, in place of `capabilities`, for a strategy whose
+     * settings decide what it reads. Called once, after create. May be NULL. Since 1.4. */
+    uint64_t (*reads)(void *instance, uint64_t capabilities);
 };
 
 #endif

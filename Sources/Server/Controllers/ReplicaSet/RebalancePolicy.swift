@@ -10,7 +10,7 @@ final class RebalancePolicy: Sendable {
     private typealias Policy = MartletSchedulingV1.SchedulingPolicy
 
     private struct State {
-        var isApplying = false
+        var isPacking: Bool = false
         var isAbsent = false
         var status: MartletSchedulingV1.RebalanceStatus?
     }
@@ -26,7 +26,8 @@ final class RebalancePolicy: Sendable {
         policies = context.informers.reflector(ResourceAddress(Policy.messageType))
     }
 
-    var isApplying: Bool { state.withLock { $0.isApplying } }
+    /// Whether pods are moved to free nodes.
+    var isPacking: Bool { state.withLock { $0.isPacking } }
 
     /// Reads the UIDs of the pods that rebalancing may have evicted, as ``EvictionFirst`` describes.
     func currentEvictions() async -> Set<String> {
@@ -66,8 +67,9 @@ final class RebalancePolicy: Sendable {
     }
 
     private func follow(_ policy: Policy?) {
+        let rebalance: MartletSchedulingV1.RebalanceSpec? = policy?.spec.rebalance
         let new = State(
-            isApplying: policy?.spec.rebalance?.mode == "Apply", isAbsent: policy == nil,
+            isPacking: rebalance?.mode == "Apply" && rebalance?.options?.balance != true, isAbsent: policy == nil,
             status: policy?.status.rebalance)
         state.withLock { $0 = new }
     }

@@ -52,7 +52,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         if observed.wanted > 0, observed.pods.count(where: \.isActive) > observed.wanted {
             observed.evictions = await policy?.currentEvictions() ?? []
             observed.relatives = relatives(of: observed.owner)
-            if policy?.isApplying == true, let freeing {
+            if policy?.isPacking == true, let freeing {
                 observed.nodesToFree =
                     freeing.nodesToFree(observed.pods.filter(\.isActive).map(\.pod), wanted: observed.wanted)
             }

@@ -36,6 +36,8 @@ final class EngineDriver {
         var strategies: PreparedStrategies?
         /// The libraries of all members, if they have changed.
         var members: [MemberLibraries]?
+        /// The result of ``Output/readsUsageAt``.
+        var usage: UsageReading?
         /// The result of ``Output/consultation``.
         var advice: ExtenderAdvice?
         /// Rebalancing's use of the engine, after the changes and before the decisions.
@@ -56,6 +58,8 @@ final class EngineDriver {
         var wakeAt: Duration?
         /// Strategies to prepare for ``Input/strategies``.
         var request: StrategyPreparation.Request?
+        /// When the metrics API should be read next; nil if no strategy needs it.
+        var readsUsageAt: Duration?
         /// A pod to ask extenders about, for ``Input/advice``.
         var consultation: Consultation?
         /// The new status of the policy, if it has changed.
@@ -93,6 +97,7 @@ final class EngineDriver {
     /// When the requested shadow began to work without a fault, according to the policy's status.
     private var knownShadow: (sha256: String, faultlessSinceSeconds: Int64)?
     private var unschedulable = UnschedulablePods()
+    private var usage: UsageSampling = UsageSampling()
     private var generation = 0
     private var refusal: PluginRefusal?
     private var shadowRefusal: PluginRefusal?
@@ -140,6 +145,8 @@ final class EngineDriver {
         if let policy = input.policy { output.request = strategyRequest(for: policy.description) }
         members = input.members ?? members
         if let strategies = input.strategies { activate(strategies) }
+        if let reading = input.usage { usage.add(reading, to: &engine, now: now) }
+        if engine.readsUsage { output.readsUsageAt = usage.nextAt } else { usage = UsageSampling() }
         if let advice = input.advice, let step = engine.finishConsultation(advice, now: now) {
             record(step, in: &output)
         }
@@ -209,12 +216,16 @@ extension EngineDriver {
         }
         // The first policy after the start is the stored one, not a new choice of a user.
         let isChosenAnew = requested != nil
+        // Other settings begin a new comparison.
+        if isChosenAnew, wanted.shadowConfig != requested?.shadowConfig { knownShadow = nil }
         // The promotion of a new version of the active strategy changes no name.
         let isPromoted: Bool = promotion != nil && promoteAfter == nil && requested?.shadow == wanted.strategy
         if wanted.strategy != requested?.strategy || wanted.config != requested?.config || isPromoted {
             awaited.insert(.active)
         }
-        if wanted.shadow != requested?.shadow { awaited.insert(.shadow) }
+        if wanted.shadow != requested?.shadow || wanted.shadowConfig != requested?.shadowConfig {
+            awaited.insert(.shadow)
+        }
         requested = wanted
         let needsTrial: Bool = isChosenAnew && awaited.contains(.active) && PluginLoader.needsTrial(wanted.strategy)
         return StrategyPreparation.Request(
@@ -271,7 +282,8 @@ extension EngineDriver {
         let report = PolicyStatus(
             generation: generation, active: host.active, refusal: refusal ?? host.failure,
             shadow: host.shadow, shadowRefusal: shadowRefusal ?? host.shadowFailure, lastDifference: lastDifference,
-            promotion: host.active.id == promotion?.strategy ? promotion : nil, libraries: libraries)
+            promotion: host.active.id == promotion?.strategy ? promotion : nil, libraries: libraries,
+            usage: usage.state)
         guard report != reported else { return nil }
         if report.withoutCounters == reported?.withoutCounters, now < reportedAt + Self.reportInterval {
             output.wake(at: reportedAt + Self.reportInterval)

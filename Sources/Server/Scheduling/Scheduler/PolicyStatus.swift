@@ -19,6 +19,8 @@ struct PolicyStatus: StatusWrite, Equatable {
     /// The shadow that became the strategy, until the policy names another.
     var promotion: ShadowPromotion?
     var libraries = LibraryComparison()
+    /// Nil unless a strategy reads usage.
+    var usage: UsageSampling.State?
 
     var object: PodName { Self.objectName }
 
@@ -65,6 +67,7 @@ struct PolicyStatus: StatusWrite, Equatable {
         } else {
             set("ShadowActive", shadowRefusal, in: &policy, now)
         }
+        writeUsage(into: &policy, now)
         policy.status.libraries = libraries.libraries
         if let condition = libraries.condition {
             set(condition, in: &policy, now)
@@ -84,6 +87,21 @@ struct PolicyStatus: StatusWrite, Equatable {
                 $0.reason = refusal == nil ? "Loaded" : "Refused"
                 $0.message = refusal?.reason ?? ""
             }, in: &policy, now)
+    }
+
+    private func writeUsage(into policy: inout MartletSchedulingV1.SchedulingPolicy, _ now: Timestamp) {
+        var condition = MetaV1.Condition { $0.type = "UsageAvailable" }
+        switch usage {
+        case nil: return policy.status.conditions.removeAll { $0.type == condition.type }
+        case .fresh:
+            condition.status = "True"
+            condition.reason = "Measured"
+        case .missing(let reason):
+            condition.status = "False"
+            condition.reason = "NoMetrics"
+            condition.message = "requests take the place of usage: \(reason)"
+        }
+        set(condition, in: &policy, now)
     }
 
     /// Sets the condition of a promoted shadow, until the policy changes.

@@ -26,6 +26,7 @@ struct SchedulingProgress {
         case consult(Consultation)
         case load(StrategyPreparation.Request)
         case promote(ShadowPromotion)
+        case readUsage(at: Duration)
         case wake(at: Duration)
     }
 
@@ -42,6 +43,7 @@ struct SchedulingProgress {
         case published(succeeded: Bool)
         case advised(ExtenderAdvice)
         case loaded(PreparedStrategies)
+        case measured(UsageReading)
         case timer
     }
 
@@ -68,6 +70,8 @@ struct SchedulingProgress {
     /// Strategies for the engine.
     private var strategies: PreparedStrategies?
     private var advice: ExtenderAdvice?
+    private var usage: UsageReading?
+    private var isReadingUsage: Bool = false
     /// Time of the next step if no notification arrives.
     private var wakeAt: Duration?
     /// The strategies that the engine has.
@@ -98,6 +102,7 @@ struct SchedulingProgress {
         policyReports.advance(to: now)
         input.strategies = strategies
         input.advice = advice.take()
+        input.usage = usage.take()
         (results, failedPreemptions, strategies) = ([], [], nil)
         for node in input.nodes { nodes[node.name] = node.description }
         if let strategies = input.strategies { requested = strategies.requested }
@@ -136,6 +141,9 @@ struct SchedulingProgress {
         case .loaded(let loaded):
             isPreparing = false
             strategies = loaded
+        case .measured(let reading):
+            isReadingUsage = false
+            usage = reading
         case .timer: wakeAt = nil
         }
     }
@@ -206,6 +214,7 @@ struct SchedulingProgress {
             isPreparing = true
             work.append(.load(request))
         }
+        if let time = output.readsUsageAt, !exchange(&isReadingUsage, with: true) { work.append(.readUsage(at: time)) }
         if let promotion = output.promotion { work.append(.promote(promotion)) }
     }
 }

@@ -207,6 +207,9 @@ final class SchedulingSession: Sendable {
         case .promote(let promotion):
             await writer.write(promotion)
             return nil
+        case .readUsage(let readAt):
+            do { try await time.wait(until: readAt) } catch { return nil }
+            return .measured(await UsageReading(from: client, time: time))
         case .wake(let wakeAt):
             do { try await time.wait(until: wakeAt) } catch { return nil }
             return .timer

@@ -45,8 +45,8 @@ struct ShadowPromotion: Equatable, Sendable {
         policy.spec.strategy = strategy
         policy.spec.shadow = ""
         policy.spec.promoteAfter = nil
-        // The configuration is that of the strategy that goes. The shadow has worked without one.
-        policy.spec.config = nil
+        policy.spec.config = policy.spec.shadowConfig
+        policy.spec.shadowConfig = nil
         return true
     }
 }

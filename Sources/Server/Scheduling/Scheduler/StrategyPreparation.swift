@@ -9,12 +9,14 @@ package struct RequestedStrategies: Equatable, Sendable {
     var strategy: String
     var config: [UInt8]?
     var shadow: String
+    var shadowConfig: [UInt8]?
 
     init(_ policy: MartletSchedulingV1.SchedulingPolicy?) {
         let spec = policy?.spec ?? MartletSchedulingV1.SchedulingPolicySpec()
         strategy = spec.strategy.isEmpty ? PolicyStatus.defaultStrategy : spec.strategy
         config = spec.config?.bytes
         shadow = spec.shadow
+        shadowConfig = spec.shadowConfig?.bytes
     }
 }
 
@@ -53,7 +55,7 @@ struct StrategyPreparation: Sendable {
             prepared.results[.active] = await load(requested.strategy, requested.config, .active, request)
         }
         if request.roles.contains(.shadow), !requested.shadow.isEmpty {
-            prepared.results[.shadow] = await load(requested.shadow, nil, .shadow, request)
+            prepared.results[.shadow] = await load(requested.shadow, requested.shadowConfig, .shadow, request)
         }
         return prepared
     }

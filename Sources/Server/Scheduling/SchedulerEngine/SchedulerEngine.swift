@@ -47,6 +47,7 @@ public struct SchedulerEngine: ~Copyable {
     var rankings = NodeRankings()
     var inputBuilder = StrategyInputBuilder()
     var clusterInputs = ClusterInputs()
+    var usageRecordedAt: Duration = .zero
     var softRules = SoftRuleScores()
     /// The strategy's ``SchedulingStrategy/epoch`` when its label keys and ``strategyOrders`` were read.
     var adoptedEpoch: UInt64?

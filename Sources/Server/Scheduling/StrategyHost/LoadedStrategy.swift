@@ -44,6 +44,7 @@ public import SchedulerEngine
         }
         unsafe self.instance = unsafe instance
         weights = unsafe Self.weights(table, instance)
+        reads = unsafe Self.reads(table, instance)
         labelKeys = unsafe Self.labelKeys(table, instance)
         if let key = (labelKeys.ofNodes + labelKeys.ofPods).first(where: { !Self.isLabelKey($0) }) {
             throw PluginRefusal(
@@ -114,9 +115,13 @@ public import SchedulerEngine
     public let weights: ScoreWeights?
     public let labelKeys: LabelKeys
 
+    public let reads: UInt64
+
     /// Bits that the library's version of the interface does not define are ignored.
-    public var reads: UInt64 {
-        unsafe image.table.capabilities & (image.table.abi_minor < 3 ? MARTLET_READS_SOFT_RULES - 1 : .max)
+    private static func reads(_ table: martlet_scheduler_plugin, _ instance: UnsafeMutableRawPointer?) -> UInt64 {
+        if unsafe table.abi_minor < 3 { return unsafe table.capabilities & (MARTLET_READS_SOFT_RULES - 1) }
+        if unsafe table.abi_minor < 4 { return unsafe table.capabilities & (MARTLET_READS_USAGE - 1) }
+        return unsafe table.reads?(instance, table.capabilities) ?? table.capabilities
     }
 
     public var narrows: Bool { unsafe image.table.filter != nil }

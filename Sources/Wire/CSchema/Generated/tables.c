@@ -4942,10 +4942,11 @@ static const martlet_resource martlet__scheduling__v1__scheduling_policy_resourc
 
 static const martlet_field martlet__scheduling__v1__scheduling_policy_spec_fields[] = {
   {"strategy", 0, 0, 1, 0, 0, 0, "Name of the strategy that scores nodes: spread, bin-packing, affinity, or the name of an installed library."},
-  {"config", 0, 0, 2, 1, 0, 0, "Configuration of the strategy. The built-in strategies take weights from 0 to 100."},
+  {"config", 0, 0, 2, 1, 0, 0, "Configuration of the strategy. The built-in strategies take weights from 0 to 100, and two of them byUsage."},
   {"shadow", 0, 0, 3, 0, 0, 0, "Name of a second strategy, whose decisions are compared with those of the first and not executed."},
+  {"shadowConfig", 0, 0, 6, 1, 0, 0, "Configuration of the shadow. It becomes config when the shadow is promoted."},
   {"promoteAfter", 0, 0, 4, 1, 0, 0, "Time without a fault after which the shadow replaces the strategy, such as 24h. If absent, it never does."},
-  {"rebalance", 0, 0, 5, 1, 0, 0, "Whether running pods are moved to free nodes. If absent, they are not."},
+  {"rebalance", 0, 0, 5, 1, 0, 0, "Whether running pods are moved to free nodes or to balance them. If absent, they are not."},
 };
 
 static const martlet_field martlet__scheduling__v1__rebalance_spec_fields[] = {
@@ -4971,7 +4972,7 @@ static const martlet_field martlet__scheduling__v1__reviewed_plan_fields[] = {
 
 static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fields[] = {
   {"active", 0, 0, 1, 1, 0, 0, "The strategy in use."},
-  {"conditions", 0, "type", 2, 0, 3, 0, "Whether the strategy is loaded, and why not."},
+  {"conditions", 0, "type", 2, 0, 3, 0, "Whether the strategy is loaded and has the usage that it reads, and why not."},
   {"shadow", 0, 0, 3, 1, 0, 0, "Comparison of the strategy with the shadow."},
   {"observedGeneration", 0, 0, 4, 0, 0, 0, "The generation of the spec that this status describes."},
   {"rebalance", 0, 0, 5, 1, 0, 0, "Progress of rebalancing. Absent until it is switched on."},
@@ -5004,6 +5005,7 @@ static const martlet_field martlet__scheduling__v1__rebalance_status_fields[] = 
   {"zoneLoss", 0, 0, 15, 1, 0, 0, "Whether it survives the loss of any one zone. Absent unless the cluster has several zones."},
   {"skipped", 0, 0, 16, 0, 1, 0, "Workloads whose pods stay for a while, because a move has failed or was rejected. At most 100."},
   {"keptNodes", 0, 0, 17, 0, 1, 0, "Why pods stay on cordoned nodes, and why the current plan does not free other nodes. At most 100."},
+  {"imbalances", 0, 0, 18, 0, 1, 0, "With options.balance: what the current plan has found. At most 100."},
 };
 
 static const martlet_field martlet__scheduling__v1__skipped_workload_fields[] = {
@@ -5024,13 +5026,14 @@ static const martlet_field martlet__scheduling__v1__pod_move_fields[] = {
   {"uid", 0, 0, 3, 0, 0, 0, "UID of the pod."},
   {"from", 0, 0, 4, 2, 0, 0, "The node that the pod runs on."},
   {"to", 0, 0, 5, 2, 0, 0, "The node for its replacement."},
-  {"makesRoomFor", 0, 0, 6, 0, 0, 0, "Namespace and name of the pending pod that the move makes room for. Empty if the move helps to free a node."},
+  {"makesRoomFor", 0, 0, 6, 0, 0, 0, "Namespace and name of the pending pod that the move makes room for. Empty for other moves."},
   {"phase", 0, 0, 7, 0, 0, 0, "In a SchedulingPolicy: Planned; then Evicting and Starting, or for a surge, Surging and Retiring."},
   {"startTime", 0, 0, 8, 0, 0, 0, "Time at which the move began."},
   {"controllerUID", 0, 0, 9, 0, 0, 0, "UID of the pod's controller, once the move has begun. Empty for a surge."},
   {"replacement", 0, 0, 10, 0, 0, 0, "Name of the replacement, once it has a node."},
   {"surge", 0, 0, 11, 0, 0, 0, "Whether the replacement starts before the pod is removed."},
   {"opensNode", 0, 0, 20, 0, 0, 0, "Whether the target had no workload when the plan was made."},
+  {"balances", 0, 0, 21, 0, 0, 0, "The reason of the imbalance that the move reduces. Empty for other moves."},
 };
 
 static const martlet_field martlet__scheduling__v1__active_strategy_fields[] = {
@@ -5076,6 +5079,7 @@ static const martlet_field martlet__scheduling__v1__pod_placement_status_fields[
   {"totalNodes", 0, 0, 5, 2, 0, 0, "Number of all nodes."},
   {"smallestChange", 0, 0, 6, 0, 0, 0, "Smallest change that would make the pod fit on a node, if it fits on none."},
   {"nodes", 0, 0, 7, 0, 1, 0, "Feasible nodes in descending order of their scores, then the others in ascending order of the required change."},
+  {"expectedUsage", 0, 0, 8, 0, 0, 64, "CPU and memory that the pod is expected to use. Absent unless the strategy reads usage."},
 };
 
 static const martlet_field martlet__scheduling__v1__node_placement_fields[] = {
@@ -5084,6 +5088,7 @@ static const martlet_field martlet__scheduling__v1__node_placement_fields[] = {
   {"scores", 0, 0, 3, 0, 0, 64, "Weighted score of each part of the strategy."},
   {"failed", 0, 0, 4, 0, 1, 0, "All filters that reject the node."},
   {"change", 0, 0, 5, 0, 0, 0, "Change that would make the pod fit on this node."},
+  {"usage", 0, 0, 6, 0, 0, 64, "CPU and memory that the node uses without the pod. Absent unless the pod fits and the strategy reads usage."},
 };
 
 static const martlet_field martlet__scheduling__v1__failed_filter_fields[] = {
@@ -5125,6 +5130,8 @@ static const martlet_field martlet__scheduling__v1__plan_options_fields[] = {
   {"headroomPercent", 0, 0, 5, 1, 0, 0, "Part of the CPU and memory of each target that moves leave free, from 0 to 99 percent. Defaults to 0."},
   {"allow", 0, 0, 6, 0, 1, 0, "Moves that are not planned by default: CriticalPods, EmptyDir, Jobs, SingleReplicas or SoftRules."},
   {"surviveNodeLoss", 0, 0, 7, 0, 0, 0, "Whether the nodes that stay in use keep room for the pods of any one of them."},
+  {"balance", 0, 0, 8, 0, 0, 0, "Whether the plan restores the spread of pods and relieves overloaded nodes, instead of freeing nodes."},
+  {"maxUsagePercent", 0, 0, 9, 1, 0, 0, "Measured CPU or memory usage above which a node is overloaded, from 20 to 100 percent of its allocatable amount. Defaults to 80."},
 };
 
 static const martlet_field martlet__scheduling__v1__simulated_pods_fields[] = {
@@ -5151,6 +5158,14 @@ static const martlet_field martlet__scheduling__v1__scheduling_simulation_status
   {"nodeLoss", 0, 0, 9, 1, 0, 0, "Whether the result of the plan survives the loss of any one node."},
   {"zoneLoss", 0, 0, 10, 1, 0, 0, "Whether it survives the loss of any one zone. Absent unless the cluster has several zones."},
   {"obstacles", 0, 0, 11, 0, 1, 0, "The workloads that keep nodes in use, in descending order of what removing the obstacle would save."},
+  {"imbalances", 0, 0, 12, 0, 1, 0, "With options.balance: the unevenly spread workloads and the overloaded nodes."},
+};
+
+static const martlet_field martlet__scheduling__v1__imbalance_fields[] = {
+  {"reason", 0, 0, 1, 2, 0, 0, "TopologySpread for a constraint of the pods, Zones, or Usage."},
+  {"subject", 0, 0, 2, 2, 0, 0, "The workload or the node, such as \"Deployment shop/web\" or \"Node node-1\"."},
+  {"message", 0, 0, 3, 2, 0, 0, "The state before the plan, as text."},
+  {"obstacle", 0, 0, 4, 0, 0, 0, "Why the plan does not repair it completely. Empty if it does."},
 };
 
 static const martlet_field martlet__scheduling__v1__plan_risk_fields[] = {
@@ -6603,7 +6618,7 @@ const martlet_message martlet_messages[] = {
    kubernetes__storagemigration__v1beta1__storage_version_migration_status_fields, 0, 0, "How far the writes are."},
   {&martlet__scheduling__v1__scheduling_policy__descriptor, "scheduling.martlet.dev", "v1", 0, 1, 3, 0,
    martlet__scheduling__v1__scheduling_policy_fields, 0, &martlet__scheduling__v1__scheduling_policy_resource, "SchedulingPolicy selects the scheduling strategy of the cluster. Only the object named default has an effect."},
-  {&martlet__scheduling__v1__scheduling_policy_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
+  {&martlet__scheduling__v1__scheduling_policy_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
    martlet__scheduling__v1__scheduling_policy_spec_fields, 0, 0, "SchedulingPolicySpec selects the strategy and its configuration."},
   {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 8, 0,
    martlet__scheduling__v1__rebalance_spec_fields, 0, 0, "RebalanceSpec configures the moving of running pods."},
@@ -6615,13 +6630,13 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_policy_status_fields, 0, 0, "SchedulingPolicyStatus describes the strategy in use."},
   {&martlet__scheduling__v1__member_library__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__member_library_fields, 0, 0, "MemberLibrary is the library of a strategy in one member's plugin directory."},
-  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 17, 0,
+  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 18, 0,
    martlet__scheduling__v1__rebalance_status_fields, 0, 0, "RebalanceStatus is the progress of rebalancing. A new leader continues from it."},
   {&martlet__scheduling__v1__skipped_workload__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__skipped_workload_fields, 0, 0, "SkippedWorkload is a workload that rebalancing does not move for a while."},
   {&martlet__scheduling__v1__eviction_count__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 2, 0,
    martlet__scheduling__v1__eviction_count_fields, 0, 0, "EvictionCount is the number of evictions in one minute."},
-  {&martlet__scheduling__v1__pod_move__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 12, 0,
+  {&martlet__scheduling__v1__pod_move__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 13, 0,
    martlet__scheduling__v1__pod_move_fields, 0, 0, "PodMove is the eviction of a pod, and the node for its replacement."},
   {&martlet__scheduling__v1__active_strategy__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__active_strategy_fields, 0, 0, "ActiveStrategy is the strategy that scores nodes."},
@@ -6633,9 +6648,9 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_policy_list_fields, 0, 0, "SchedulingPolicyList is a list of SchedulingPolicies."},
   {&martlet__scheduling__v1__pod_placement__descriptor, "scheduling.martlet.dev", "v1", 0, 1, 2, 0,
    martlet__scheduling__v1__pod_placement_fields, 0, &martlet__scheduling__v1__pod_placement_resource, "PodPlacement explains on which nodes a pod can run. It has the name of the pod, and is computed when it is read."},
-  {&martlet__scheduling__v1__pod_placement_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
+  {&martlet__scheduling__v1__pod_placement_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 8, 0,
    martlet__scheduling__v1__pod_placement_status_fields, 0, 0, "PodPlacementStatus has the results of filters and scores for all nodes."},
-  {&martlet__scheduling__v1__node_placement__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
+  {&martlet__scheduling__v1__node_placement__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
    martlet__scheduling__v1__node_placement_fields, 0, 0, "NodePlacement has the results of filters and scores for one node."},
   {&martlet__scheduling__v1__failed_filter__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__failed_filter_fields, 0, 0, "FailedFilter is a filter that rejects a node."},
@@ -6645,14 +6660,16 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_simulation_spec_fields, 0, 0, "SchedulingSimulationSpec describes the changes to simulate."},
   {&martlet__scheduling__v1__consolidation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__consolidation_spec_fields, 0, 0, "ConsolidationSpec limits a consolidation plan."},
-  {&martlet__scheduling__v1__plan_options__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
+  {&martlet__scheduling__v1__plan_options__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 9, 0,
    martlet__scheduling__v1__plan_options_fields, 0, 0, "PlanOptions select the pods that a plan may move, and the room that it leaves."},
   {&martlet__scheduling__v1__simulated_pods__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__simulated_pods_fields, 0, 0, "SimulatedPods are pods to create in a simulation."},
   {&martlet__scheduling__v1__simulated_nodes__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__simulated_nodes_fields, 0, 0, "SimulatedNodes are nodes to add in a simulation."},
-  {&martlet__scheduling__v1__scheduling_simulation_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 11, 0,
+  {&martlet__scheduling__v1__scheduling_simulation_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 12, 0,
    martlet__scheduling__v1__scheduling_simulation_status_fields, 0, 0, "SchedulingSimulationStatus is the result of a simulation."},
+  {&martlet__scheduling__v1__imbalance__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+   martlet__scheduling__v1__imbalance_fields, 0, 0, "Imbalance is a workload whose pods are spread unevenly, or an overloaded node."},
   {&martlet__scheduling__v1__plan_risk__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__plan_risk_fields, 0, 0, "PlanRisk is an effect of a plan on a workload that an operator should know before it runs."},
   {&martlet__scheduling__v1__loss_check__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
@@ -6671,4 +6688,4 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__cluster_use_fields, 0, 0, "ClusterUse is the utilization of the cluster."},
 };
 
-const uint16_t martlet_message_count = 721;
+const uint16_t martlet_message_count = 722;

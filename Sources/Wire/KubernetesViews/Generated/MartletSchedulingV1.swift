@@ -41,6 +41,10 @@ extension MartletSchedulingV1 {
             get { tree.get(3) }
             set { tree.set(3, newValue) }
         }
+        @_alwaysEmitIntoClient public var shadowConfig: RawJSON? {
+            get { tree.optional(6) }
+            set { tree.set(6, optional: newValue) }
+        }
         @_alwaysEmitIntoClient public var promoteAfter: String? {
             get { tree.optional(4) }
             set { tree.set(4, optional: newValue) }
@@ -251,6 +255,10 @@ extension MartletSchedulingV1 {
             get { tree.views(17) }
             set { tree.set(17, views: newValue) }
         }
+        @_alwaysEmitIntoClient public var imbalances: [MartletSchedulingV1.Imbalance] {
+            get { tree.views(18) }
+            set { tree.set(18, views: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.SkippedWorkload`, by the names of its fields.
@@ -343,6 +351,10 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var opensNode: Bool {
             get { tree.get(20) }
             set { tree.set(20, newValue) }
+        }
+        @_alwaysEmitIntoClient public var balances: String {
+            get { tree.get(21) }
+            set { tree.set(21, newValue) }
         }
     }
 
@@ -482,6 +494,10 @@ extension MartletSchedulingV1 {
             get { tree.views(7) }
             set { tree.set(7, views: newValue) }
         }
+        @_alwaysEmitIntoClient public var expectedUsage: [String: Quantity] {
+            get { tree.get(8) }
+            set { tree.set(8, newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.NodePlacement`, by the names of its fields.
@@ -508,6 +524,10 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var change: String {
             get { tree.get(5) }
             set { tree.set(5, newValue) }
+        }
+        @_alwaysEmitIntoClient public var usage: [String: Quantity] {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
         }
     }
 
@@ -636,6 +656,14 @@ extension MartletSchedulingV1 {
             get { tree.get(7) }
             set { tree.set(7, newValue) }
         }
+        @_alwaysEmitIntoClient public var balance: Bool {
+            get { tree.get(8) }
+            set { tree.set(8, newValue) }
+        }
+        @_alwaysEmitIntoClient public var maxUsagePercent: Int? {
+            get { tree.optional(9) }
+            set { tree.set(9, optional: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.SimulatedPods`, by the names of its fields.
@@ -724,6 +752,33 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var obstacles: [MartletSchedulingV1.PlanObstacle] {
             get { tree.views(11) }
             set { tree.set(11, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var imbalances: [MartletSchedulingV1.Imbalance] {
+            get { tree.views(12) }
+            set { tree.set(12, views: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.Imbalance`, by the names of its fields.
+    public struct Imbalance: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.Imbalance")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var reason: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var subject: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var message: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var obstacle: String {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
         }
     }
 

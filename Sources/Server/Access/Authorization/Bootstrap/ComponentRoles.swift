@@ -125,7 +125,7 @@ extension BootstrapPolicy {
           read apps: deployments
           read autoscaling: horizontalpodautoscalers
           read resource.k8s.io: resourceclaimtemplates
-          list metrics.k8s.io: pods
+          list metrics.k8s.io: nodes,pods
         clusterrole system:scheduling.martlet.dev:surge
           get scheduling.martlet.dev: schedulingpolicies
         clusterrole system:scheduling.martlet.dev:view

@@ -14,6 +14,9 @@ enum SchedulingPolicyRules {
         _ policy: MartletSchedulingV1.SchedulingPolicy, _ errors: inout ErrorCollector
     ) {
         if let rebalance = policy.spec.rebalance { checkRebalance(rebalance, &errors) }
+        if policy.spec.shadowConfig != nil, policy.spec.shadow.isEmpty {
+            errors.required("spec.shadow", "shadowConfig is about the shadow")
+        }
         guard let promoteAfter = policy.spec.promoteAfter else { return }
         if policy.spec.shadow.isEmpty { errors.required("spec.shadow", "promoteAfter is about the shadow") }
         guard let duration = try? GoDuration(parsing: promoteAfter), duration.nanoseconds > 0 else {
@@ -41,6 +44,9 @@ enum SchedulingPolicyRules {
             for (field, value) in fields where value.isEmpty {
                 errors.required("spec.rebalance.plan.moves[\(index)].\(field)", "copy the whole move from a plan")
             }
+            guard !move.balances.isEmpty else { continue }
+            errors.oneOf(
+                ["TopologySpread", "Usage", "Zones"], "spec.rebalance.plan.moves[\(index)].balances", move.balances)
         }
     }
 

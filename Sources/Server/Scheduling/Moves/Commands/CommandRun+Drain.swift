@@ -3,6 +3,7 @@ import APIErrors
 import Kubernetes
 import Scheduler
 import SchedulerEngine
+import Timeouts
 import Wire
 
 // The nodes and pods of a drain, as `kubectl drain` sees them.
@@ -21,8 +22,14 @@ extension CommandRun {
     func cordon(_ nodes: [String], isDryRun: Bool) async throws(APIError) {
         for node in nodes {
             let patch = Patch(.merge, json: #"{"spec":{"unschedulable":true}}"#)
-            _ = try await cluster.client.patch(
-                ResourceAddress(CoreV1.Node.messageType, name: node), patch, WriteOptions(isDryRun: isDryRun))
+            _ = try await RetryRule(backoff: .milliseconds(100), timeLimit: .seconds(70)).run(
+                advice: { result in
+                    if case .failure(let error) = result, !error.isRejection, !isDryRun { .backOff } else { .stop }
+                },
+                attempt: { (_: Duration) async throws(APIError) -> Message in
+                    try await cluster.client.patch(
+                        ResourceAddress(CoreV1.Node.messageType, name: node), patch, WriteOptions(isDryRun: isDryRun))
+                })
             if !isDryRun { cluster.say("node \(node): cordoned") }
         }
     }

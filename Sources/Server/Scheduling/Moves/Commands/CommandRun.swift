@@ -105,7 +105,10 @@ struct CommandRun<Cluster: CommandedCluster> {
         let nodes: Set<String>? = await rebalancer.ask { engine, conditions in
             Set(engine.contents.nodes.filter { conditions.options.nodes.accepts($0.labels) }.map(\.name))
         }
-        avoidedNodes = (nodes ?? []).subtracting(report.plan.keptNodes.map(\.name))
+        avoidedNodes =
+            cluster.request.options.balances
+            ? Set(report.pods.map(\.from)).subtracting(report.pods.map(\.to))
+            : (nodes ?? []).subtracting(report.plan.keptNodes.map(\.name))
         for node in avoidedNodes.sorted() { await setTaint(true, on: node) }
     }
 
@@ -237,7 +240,9 @@ struct CommandRun<Cluster: CommandedCluster> {
         guard pod.way != .stay else { return nil }
         if let message = progress.drain.cause(of: pod.name)?.explanation { return message }
         let queue: ConsolidationQueue = progress.consolidation
+        let subjects: [String] = [pod.workload, "Node \(pod.from)"]
         return queue.obstacle?.message ?? queue.plan?.keptNodes.first { $0.name == pod.from }?.message
+            ?? queue.plan?.imbalances.first { subjects.contains($0.subject) && !$0.obstacle.isEmpty }?.obstacle
     }
 
     private func setTaint(_ isTainted: Bool, on node: String) async {

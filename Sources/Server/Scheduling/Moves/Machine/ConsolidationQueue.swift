@@ -29,6 +29,7 @@ struct ConsolidationQueue {
         var nodeLoss: MartletSchedulingV1.LossCheck?
         var zoneLoss: MartletSchedulingV1.LossCheck?
         var keptNodes: [MartletSchedulingV1.KeptNode] = []
+        var imbalances: [MartletSchedulingV1.Imbalance] = []
     }
 
     private(set) var plan: Plan?
@@ -106,7 +107,7 @@ struct ConsolidationQueue {
                 isLimited: basis.limits.evictionsMax < basis.limits.evictionsPerNodeMax
                     && status.keptNodes.contains { $0.reason == KeptNode.Reason.evictionLimit.rawValue },
                 isEmpty: planned.isEmpty, risks: status.risks, nodeLoss: status.nodeLoss, zoneLoss: status.zoneLoss,
-                keptNodes: status.keptNodes)
+                keptNodes: status.keptNodes, imbalances: status.imbalances)
         }
     }
 
@@ -143,7 +144,7 @@ struct ConsolidationQueue {
     /// The nodes that are being emptied, or have just become free.
     func sources(running: [PodMove]) -> Set<String> {
         let moves: [PodMove] = running + planned.filter { begun.contains($0.from) }
-        return Set(moves.filter { $0.makesRoomFor == nil }.map(\.from)).union(handovers.keys)
+        return Set(moves.filter(\.freesSource).map(\.from)).union(handovers.keys)
     }
 
     mutating func note(_ event: MoveEvent, of move: PodMove, now: Timestamp) {

@@ -439,7 +439,7 @@ extension RebalanceProgress {
                 let name = PodName(move.pod.namespace, replacement)
                 moved.append(MovedPod(name: name, move: move, owner: entry.owner, until: now + Self.watchDuration))
             }
-            guard terms.queue == .consolidation, isSourceFree, move.makesRoomFor == nil,
+            guard terms.queue == .consolidation, isSourceFree, move.freesSource,
                 !running.contains(where: { $0.move.from == move.from })
             else { return [outcome] }
             consolidation.noteFree(move.from, now: now)

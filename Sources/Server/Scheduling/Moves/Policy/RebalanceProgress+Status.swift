@@ -34,6 +34,7 @@ extension RebalanceProgress {
         status.skipped = failures.skipped.suffix(Self.listedMax)
         status.risks = Array((plan?.risks ?? []).prefix(Self.listedMax))
         status.keptNodes = Array((drain.kept + (plan?.keptNodes ?? [])).prefix(Self.listedMax))
+        status.imbalances = Array((plan?.imbalances ?? []).prefix(Self.listedMax))
         status.nodeLoss = plan?.nodeLoss
         status.zoneLoss = plan?.zoneLoss
         return status
@@ -51,6 +52,7 @@ extension RebalanceProgress {
         let isReviewed: Bool = request.reviewedMoves != nil
         if !plan.isEmpty {
             var effect: String = isReviewed ? "of the reviewed plan" : "to make room for pending pods"
+            if !plan.imbalances.isEmpty { effect = "to balance the cluster" }
             if plan.nodesToFree > 0 { effect = "to free \(plan.nodesToFree) of \(plan.nodesInUse.counting("node"))" }
             return (request.mode == .plan ? "Planned" : "Moving", "\(plan.moves.counting("move")) \(effect)")
         }
@@ -59,9 +61,14 @@ extension RebalanceProgress {
             return ("Waiting", "maxEvictionsPerHour leaves \(left), which is too few to free a node")
         }
         if let skipped = failures.skipped.last { return ("Waiting", skipped.message) }
-        guard isReviewed else { return ("Balanced", "no node can be freed") }
+        if let left = plan.imbalances.first {
+            return ("Waiting", "\(left.subject): \(left.message), but \(left.obstacle)")
+        }
+        let rest: String = request.options.balances ? "no pod needs to move" : "no node can be freed"
+        guard isReviewed else { return ("Balanced", rest) }
         let left: Int = plan.moves - plan.completedMoves
-        let rest: String = left > 0 ? ", except for \(left.counting("move")) that the cluster no longer allows" : ""
-        return ("Completed", "the reviewed plan has run\(rest)")
+        let exception: String =
+            left > 0 ? ", except for \(left.counting("move")) that the cluster no longer allows" : ""
+        return ("Completed", "the reviewed plan has run\(exception)")
     }
 }

@@ -9,7 +9,12 @@ extension RebalancingSession {
     /// Counts a pod that has been told to end, and records its event.
     func reportRemoval(_ move: PodMove) {
         link.metrics.recordEviction()
-        let purpose: String = move.makesRoomFor.map { "make room for \($0)" } ?? "free \(move.from)"
+        let purpose: String =
+            switch move.balances {
+            case .usage: "relieve \(move.from)"
+            case .topologySpread, .zones: "spread its workload evenly"
+            case nil: move.makesRoomFor.map { "make room for \($0)" } ?? "free \(move.from)"
+            }
         let place: String =
             move.surges ? "its replacement is available" : "a place on \(move.to) is reserved for its replacement"
         link.record(

@@ -14,7 +14,7 @@ public struct ClusterListing: Sendable {
     /// - Parameter progress: Called after each page, with the resource and the number of its objects so far.
     /// - Throws: The first failure. Only for nodes and pods, a missing permission is one.
     public init(from client: any APIClient, progress: (String, Int) -> Void = { _, _ in }) async throws(APIError) {
-        for type in StoredCluster.kinds where type !== MetricsV1beta1.PodMetrics.messageType {
+        for type in StoredCluster.kinds where !ResourceMetrics.kinds.contains(type) {
             let resource: String = type.resource?.name ?? type.kind
             let isRequired: Bool = type === CoreV1.Node.messageType || type === CoreV1.Pod.messageType
             do throws(APIError) {
@@ -28,7 +28,7 @@ public struct ClusterListing: Sendable {
                 }
             }
         }
-        do throws(APIError) { objects += try await MetricsV1beta1.PodMetrics.all(from: client).map(\.tree) } catch {
+        do throws(APIError) { objects += try await ResourceMetrics(from: client).objects } catch {
             unreadable.append("pods.metrics.k8s.io")
         }
     }

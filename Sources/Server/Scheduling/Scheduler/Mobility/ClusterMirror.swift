@@ -37,7 +37,7 @@ package final class ClusterMirror {
     private let strategies: SimulatedStrategies
     private var marks: MarkedNodes = MarkedNodes()
     private var updates: UInt64 = 0
-    private var usage: (readAt: Duration, pods: [PodName: ResourceAmounts], failure: String?)?
+    private var usage: (readAt: Duration, values: ClusterUsage, failure: String?)?
 
     package init(_ client: any APIClient, _ settings: Settings, time: any TimeSource) {
         self.client = client
@@ -105,10 +105,10 @@ package final class ClusterMirror {
             snapshot.contents.nodes[index].isUnschedulable = true
         }
         if let usage, time.uptime - usage.readAt < Self.usageAgeMax {
-            snapshot.contents.usage = usage.pods
+            snapshot.contents.usage = usage.values
             snapshot.usageFailure = usage.failure
         } else {
-            await snapshot.readUsage(from: client, now: time.now)
+            snapshot.setUsage(await UsageReading(from: client, time: time))
             usage = (time.uptime, snapshot.contents.usage, snapshot.usageFailure)
         }
         var simulation = SimulationRequest(limits)

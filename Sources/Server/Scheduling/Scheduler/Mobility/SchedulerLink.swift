@@ -51,7 +51,10 @@ package struct SchedulerLink: Sendable {
     package func plan(
         _ limits: ConsolidationLimits, with strategy: RequestedStrategies
     ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
-        let taken: ClusterSnapshot? = await engine.ask { engine, surroundings in
+        let reading: UsageReading = await UsageReading(from: client, time: time)
+        let taken: ClusterSnapshot? = await engine.ask { [now = time.uptime] engine, surroundings in
+            // Continuous plans use smoothed values, as strategies do.
+            if !reading.sample.isEmpty { engine.record(reading.sample, now: now) }
             var contents: ClusterContents = engine.contents
             contents.namespaces = surroundings.namespaces
             contents.services = surroundings.services
@@ -60,8 +63,13 @@ package struct SchedulerLink: Sendable {
         guard var snapshot = taken else { throw .timeout() }
         snapshot.contents.owners = ownerFeeds.descriptions
         snapshot.removeOwnTaints()
-        await snapshot.readUsage(from: client, now: time.now)
-        let status: Message = try await simulations.run(SimulationRequest(limits)) { snapshot }
+        snapshot.contents.nowSeconds = time.now.seconds
+        if reading.sample.isEmpty { snapshot.setUsage(reading) }
+        let status: Message = try await simulations.run(SimulationRequest(limits)) {
+            snapshot
+        } usage: {
+            nil
+        }
         return MartletSchedulingV1.SchedulingSimulationStatus(unchecked: status)
     }
 

@@ -24,6 +24,9 @@ final class AdvisorEngine {
     /// The digest of the scheduler's library; nil until there is a policy.
     private var digest: String?
     private var needsLoading = false
+    /// Whether ``needsUsage(for:)`` has just tried to load the strategy.
+    private var hasTriedLoading: Bool = false
+    private var usage: UsageSampling = UsageSampling()
 
     /// - Parameters:
     ///   - calls: Shows other threads whether a strategy does not return.
@@ -57,6 +60,7 @@ final class AdvisorEngine {
         strategy = wanted
         digest = wantedDigest
         needsLoading = true
+        hasTriedLoading = false
         host.activate(nil)
     }
 
@@ -81,12 +85,22 @@ final class AdvisorEngine {
 
     // MARK: Explanations
 
+    /// Whether the strategy reads usage, and a new reading is due.
+    func needsUsage(for pod: PodName) -> Bool {
+        guard engine.pod(named: pod) != nil else { return false }
+        activateStrategy()
+        hasTriedLoading = true
+        return engine.readsUsage && time.uptime >= usage.nextAt
+    }
+
+    func add(_ reading: UsageReading) { usage.add(reading, to: &engine, now: time.uptime) }
+
     /// Returns where a pod may run; nil if the pod is not known yet.
     ///
     /// - Parameter uid: nil for any.
     func explain(_ name: PodName, uid: String?) -> MartletSchedulingV1.PodPlacementStatus? {
         guard let pod = engine.pod(named: name), uid == nil || pod.uid == uid else { return nil }
-        activateStrategy()
+        if !exchange(&hasTriedLoading, with: false) { activateStrategy() }
         var message = pod.demand.obstacle ?? pod.waitsForClaims
         if pod.isGated { message = message ?? "the pod has scheduling gates" }
         guard pod.nodeName != nil || message != nil || pod.isTerminating else {
@@ -98,6 +112,7 @@ final class AdvisorEngine {
         (asked.demand.obstacle, asked.isGated) = (nil, false)
         // The other filters can still be explained.
         if pod.waitsForClaims != nil { asked.deviceClaims = nil }
+        engine.estimateUsage()
         engine.remove(pod: name)
         let claims = engine.releaseDevices(of: pod, now: time.uptime)
         engine.upsert(asked, now: time.uptime)

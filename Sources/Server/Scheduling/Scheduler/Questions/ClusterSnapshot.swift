@@ -49,8 +49,12 @@ struct ClusterSnapshot: Sendable {
         if let limits = request.consolidation {
             (plan, outcomes) = simulation.consolidate(limits, prices: prices) { [volumes] in volumes.successor(of: $0) }
         }
-        if let usageFailure, !plan.moves.isEmpty {
+        if let usageFailure, !plan.moves.isEmpty || request.consolidation?.options.balances == true {
             let message = "the plan uses only requests, because pod metrics cannot be read: \(usageFailure)"
+            plan.risks.insert(PlanRisk(.unknownUsage, workload: "all workloads", message), at: 0)
+        }
+        if usageFailure == nil, request.consolidation?.options.balances == true, contents.usage == ClusterUsage() {
+            let message = "overloaded nodes are not found, because there are no metrics; install metrics-server"
             plan.risks.insert(PlanRisk(.unknownUsage, workload: "all workloads", message), at: 0)
         }
         if let failure = strategy.failure { throw .unusableStrategy(failure) }

@@ -67,7 +67,7 @@ public final class PlacementAdvisor: Sendable {
     /// Returns where a pod may run and why.
     public func explain(_ pod: CoreV1.Pod) async throws(APIError) -> MartletSchedulingV1.PodPlacement {
         let (name, uid) = (PodName(pod.metadata.namespace, pod.metadata.name), pod.metadata.uid)
-        let status = try await ask { $0.explain(name, uid: uid)?.tree }
+        let status: Message = try await explanation(of: name, uid: uid)
         return MartletSchedulingV1.PodPlacement {
             ($0.metadata.name, $0.metadata.namespace) = (name.name, name.namespace)
             $0.status = MartletSchedulingV1.PodPlacementStatus(unchecked: status)
@@ -79,6 +79,25 @@ public final class PlacementAdvisor: Sendable {
         }
     }
 
+    private func explanation(of name: PodName, uid: String) async throws(APIError) -> Message {
+        // The inner nil means that the usage has to be read first.
+        let known: Message? = try await ask { advisor -> Message?? in
+            advisor.needsUsage(for: name) ? .some(nil) : advisor.explain(name, uid: uid).map { $0.tree }
+        }
+        if let known { return known }
+        let reading: UsageReading? = await readUsage()
+        return try await ask { advisor in
+            if let reading { advisor.add(reading) }
+            return advisor.explain(name, uid: uid)?.tree
+        }
+    }
+
+    /// Returns nil while the advisor does not run.
+    private func readUsage() async -> UsageReading? {
+        guard let client = state.withLock({ $0.client }) else { return nil }
+        return await UsageReading(from: client, time: time)
+    }
+
     /// Returns the simulation with its status.
     ///
     /// - Parameter pods: A checked pod for each element of spec.pods.
@@ -88,10 +107,10 @@ public final class PlacementAdvisor: Sendable {
         let request = try SimulationRequest(simulation.spec, templates: pods)
         let status = try await simulations.run(request) { () async throws(APIError) in
             var snapshot: ClusterSnapshot = try await ask { $0.snapshot }
-            if request.consolidation != nil, let client = state.withLock({ $0.client }) {
-                await snapshot.readUsage(from: client, now: time.now)
-            }
+            snapshot.contents.nowSeconds = time.now.seconds
             return snapshot
+        } usage: {
+            await readUsage()
         }
         var answer = simulation
         answer.status = MartletSchedulingV1.SchedulingSimulationStatus(unchecked: status)

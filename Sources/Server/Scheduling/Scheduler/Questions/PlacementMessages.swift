@@ -9,6 +9,7 @@ extension MartletSchedulingV1.PodPlacementStatus {
         self.init()
         feasibleNodes = explanation.feasibleCount
         totalNodes = explanation.nodes.count
+        expectedUsage = explanation.expectedUsage?.quantities ?? [:]
         smallestChange = explanation.smallestChange?.text ?? (explanation.nodes.isEmpty ? "one node" : "")
         nodes = explanation.nodes.map(MartletSchedulingV1.NodePlacement.init)
     }
@@ -24,6 +25,7 @@ extension MartletSchedulingV1.NodePlacement {
             return
         }
         score = node.score
+        usage = node.usage?.quantities ?? [:]
         scores = Dictionary(node.scores.map { ($0.name, $0.weight * $0.normalized) }, uniquingKeysWith: +)
     }
 }
@@ -35,6 +37,12 @@ extension MartletSchedulingV1.FailedFilter {
         guard !obstacle.missing.isEmpty else { return }
         missing = Dictionary(
             obstacle.missing.map { ($0.name, Quantity($0.amount, of: $0.name)) }, uniquingKeysWith: { $1 })
+    }
+}
+
+extension ResourceAmounts {
+    fileprivate var quantities: [String: Quantity] {
+        ["cpu": Quantity(milliCPU, of: "cpu"), "memory": .roundedUp(bytes: memoryBytes)]
     }
 }
 

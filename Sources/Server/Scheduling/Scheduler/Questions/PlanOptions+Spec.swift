@@ -17,6 +17,8 @@ extension PlanOptions {
         pods = Self.selector(spec.podSelector)
         ageSecondsMin = spec.ageSecondsMin ?? 0
         headroomPercent = spec.headroomPercent ?? 0
+        balances = spec.balance
+        usagePercentMax = spec.maxUsagePercent ?? usagePercentMax
         survivesNodeLoss = spec.surviveNodeLoss
         permissions = Set(spec.allow.compactMap(Permission.init))
     }

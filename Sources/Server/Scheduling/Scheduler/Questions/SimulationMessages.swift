@@ -20,6 +20,7 @@ extension MartletSchedulingV1.SchedulingSimulationStatus {
         nodeLoss = plan.nodeLoss.map { MartletSchedulingV1.LossCheck($0, of: "node") }
         zoneLoss = plan.zoneLoss.map { MartletSchedulingV1.LossCheck($0, of: "zone") }
         obstacles = plan.obstacles.map { MartletSchedulingV1.PlanObstacle($0, prices: prices) }
+        imbalances = plan.imbalances.map(MartletSchedulingV1.Imbalance.init)
         lostRedundancy = after.redundancyLost(since: before).map(MartletSchedulingV1.ConcentratedWorkload.init)
         summary = MartletSchedulingV1.SimulationSummary {
             $0.placed = outcomes.count { $0.node != nil }
@@ -54,6 +55,7 @@ extension MartletSchedulingV1.PodMove {
         makesRoomFor = move.makesRoomFor?.description ?? ""
         surge = move.surges
         opensNode = move.opensNode
+        balances = move.balances?.rawValue ?? ""
     }
 }
 
@@ -65,6 +67,17 @@ extension PodMove {
             makesRoomFor: waiting.count == 2 ? PodName(waiting[0], waiting[1]) : nil)
         surges = move.surge
         opensNode = move.opensNode
+        balances = Imbalance.Reason(rawValue: move.balances)
+    }
+}
+
+extension MartletSchedulingV1.Imbalance {
+    fileprivate init(_ imbalance: Imbalance) {
+        self.init()
+        reason = imbalance.reason.rawValue
+        subject = imbalance.subject
+        message = imbalance.message
+        obstacle = imbalance.obstacle ?? ""
     }
 }
 

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Kubernetes
+import SchedulerEngine
 import StrategyHost
 import Synchronization
 import Wire
@@ -20,21 +21,42 @@ final class SimulationQueue: Sendable {
 
     init(_ strategies: SimulatedStrategies) { self.strategies = strategies }
 
-    /// - Parameter takeSnapshot: Called when it is this simulation's turn.
+    /// - Parameters:
+    ///   - takeSnapshot: Called when it is this simulation's turn.
+    ///   - usage: Called if a plan or the strategy needs the usage. Returns nil to keep that of the snapshot.
     func run(
-        _ request: SimulationRequest, on takeSnapshot: () async throws(APIError) -> ClusterSnapshot
+        _ request: SimulationRequest, on takeSnapshot: () async throws(APIError) -> ClusterSnapshot,
+        usage: () async -> UsageReading?
     ) async throws(APIError) -> Message {
         guard await isTurn() else { throw .tooManyRequests() }
         defer { next() }
         if Task.isCancelled { throw .timeout() }
-        let (snapshot, calls) = (try await takeSnapshot(), StrategyCalls())
-        let thread = WatchedThread { [strategies] in strategies }
+        var snapshot: ClusterSnapshot = try await takeSnapshot()
+        let calls = StrategyCalls()
+        let thread = WatchedThread { Strategy() }
         defer { thread.end() }
-        let answer = await thread.perform { strategies -> Result<Message, APIError> in
-            do throws(APIError) {
-                let host = try strategies.host(for: request, snapshot, calls)
-                return .success(try snapshot.simulate(request, with: host).tree)
-            } catch { return .failure(error) }
+        let readsUsage: Bool = try await perform(on: thread, calls) {
+            [strategies, snapshot] strategy throws(APIError) in
+            strategy.host = try strategies.host(for: request, snapshot, calls)
+            return strategy.host.readsUsage
+        }
+        if readsUsage || request.consolidation != nil, let reading = await usage() { snapshot.setUsage(reading) }
+        return try await perform(on: thread, calls) { [snapshot] strategy throws(APIError) in
+            try snapshot.simulate(request, with: strategy.host).tree
+        }
+    }
+
+    /// Stays on the simulation's thread.
+    private final class Strategy {
+        var host: PluginHost = PluginHost(clock: { .zero }, wallSeconds: { 0 })
+    }
+
+    private func perform<Answer: Sendable>(
+        on thread: WatchedThread<Strategy>, _ calls: StrategyCalls,
+        _ body: @escaping @Sendable (Strategy) throws(APIError) -> Answer
+    ) async throws(APIError) -> Answer {
+        let answer = await thread.perform { strategy -> Result<Answer, APIError> in
+            do throws(APIError) { return .success(try body(strategy)) } catch { return .failure(error) }
         } unless: { [time = strategies.time] in
             await HangDetector.detects(calls, time)
         }

@@ -10,10 +10,10 @@ public final class StoredCluster {
     private let feeds = ClusterFeeds(owners: OwnerFeeds())
     private let engine: AdvisorEngine
     private let strategies: SimulatedStrategies
-    private var metrics: [MetricsV1beta1.PodMetrics] = []
+    private var metrics: ResourceMetrics = ResourceMetrics()
 
     /// The kinds that decisions depend on.
-    public static let kinds = ClusterFeeds.kinds + [MetricsV1beta1.PodMetrics.messageType]
+    public static let kinds = ClusterFeeds.kinds + ResourceMetrics.kinds
 
     public init(time: any TimeSource, pluginDirectory: String) {
         let plugins = PluginLoader.martlet(directory: pluginDirectory)
@@ -23,7 +23,7 @@ public final class StoredCluster {
 
     /// Adds or replaces an object of one of ``kinds``. Ignores other kinds.
     public func add(_ object: Message) {
-        if let usage = MetricsV1beta1.PodMetrics(object) { metrics.append(usage) } else { feeds.add(object) }
+        if !metrics.add(object) { feeds.add(object) }
     }
 
     /// Returns what simulates with the objects that were added so far.
@@ -33,7 +33,7 @@ public final class StoredCluster {
         snapshot.removeOwnTaints()
         snapshot.pricing = pricing
         snapshot.contents.nowSeconds = strategies.time.now.seconds
-        snapshot.add(metrics)
+        snapshot.contents.setUsage(metrics.sample(now: nil))
         return Simulator(snapshot: snapshot, strategies: strategies)
     }
 
@@ -49,7 +49,9 @@ public final class StoredCluster {
     /// Returns where a pod may run and why; nil if there is no such pod.
     public func explain(namespace: String, name: String) -> MartletSchedulingV1.PodPlacementStatus? {
         engine.applyUpdates(from: feeds)
-        return engine.explain(PodName(namespace, name), uid: nil)
+        let pod = PodName(namespace, name)
+        if engine.needsUsage(for: pod) { engine.add(UsageReading(sample: metrics.sample(now: nil))) }
+        return engine.explain(pod, uid: nil)
     }
 
     /// Runs simulations on the calling thread. Several threads may use it at a time.

@@ -111,9 +111,8 @@ extension PodDescription {
     /// The object that a user edits to change the pod.
     var workload: (kind: String, name: PodName) {
         guard owner != nil else { return ("Pod", name) }
-        // A Deployment names its ReplicaSets after itself and this label.
-        if let hash = labels["pod-template-hash"], mobility.ownerName.hasSuffix("-\(hash)") {
-            return ("Deployment", PodName(name.namespace, String(mobility.ownerName.dropLast(hash.count + 1))))
+        if let deployment = labels.deploymentName(ofOwner: mobility.ownerName) {
+            return ("Deployment", PodName(name.namespace, deployment))
         }
         return (mobility.ownerKind, PodName(name.namespace, mobility.ownerName))
     }
@@ -122,5 +121,13 @@ extension PodDescription {
     public var workloadTitle: String {
         let (kind, name) = workload
         return "\(kind) \(name)"
+    }
+}
+
+extension Labels {
+    /// A Deployment names its ReplicaSets after itself and a label of their pods.
+    func deploymentName(ofOwner name: String) -> String? {
+        guard let hash = self["pod-template-hash"], name.hasSuffix("-\(hash)") else { return nil }
+        return String(name.dropLast(hash.count + 1))
     }
 }

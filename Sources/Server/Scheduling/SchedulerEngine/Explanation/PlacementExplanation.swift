@@ -9,6 +9,8 @@ public struct PlacementExplanation: Sendable {
         public var scores: [ScorePart] = []
         /// The sum of `scores`, or the score of the strategy.
         public var score = 0
+        /// Without the pod; nil unless it fits and the strategy reads usage.
+        public var usage: ResourceAmounts?
         /// What would make the pod fit on this node.
         public var changes = PlacementChanges()
 
@@ -26,6 +28,9 @@ public struct PlacementExplanation: Sendable {
 
     /// The best node first; then those on which the pod does not fit, the smallest change first.
     public var nodes: [Node] = []
+
+    /// Nil unless the strategy reads usage.
+    public var expectedUsage: ResourceAmounts?
 
     public var feasibleCount: Int { nodes.count(where: \.isFeasible) }
 
@@ -53,6 +58,9 @@ extension SchedulerEngine {
         let feasible = scoredNodes(podClass, cache).sorted { $0.score > $1.score }
         explanation.nodes.sort { $0.changes.isSmaller(than: $1.changes) }
         explanation.nodes = feasible + explanation.nodes
+        if !feasible.isEmpty, weights(for: podClass) == nil, let usage = clusterInputs.usageInput {
+            explanation.expectedUsage = ResourceAmounts(usage.expectedUsage(of: podClass), at: 0, stride: 1)
+        }
         return explanation
     }
 
@@ -72,6 +80,7 @@ extension SchedulerEngine {
         return (0..<table.slotCount).compactMap { node in
             guard cache.feasible[node] != 0, let name = table.nodes[node]?.description.name else { return nil }
             var explained = PlacementExplanation.Node(name: name, scores: strategy.explain(node, input) ?? [])
+            explained.usage = clusterInputs.usageInput.map { ResourceAmounts($0.used, at: node, stride: table.stride) }
             if isScored { explained.score = Int(cache.strategyScores(table).scores[node]) }
             guard added != nil || avoided.contains(node) else { return explained }
             if explained.scores.isEmpty {
@@ -94,5 +103,12 @@ extension PlacementExplanation.Node {
         self.init(name: name)
         self.scores = scores
         score = scores.reduce(0) { $0 + $1.weight * $1.normalized }
+    }
+}
+
+extension ResourceAmounts {
+    /// Reads the rows cpu and memory.
+    fileprivate init(_ rows: Column<Int64>, at index: Int, stride: Int) {
+        self.init(milliCPU: rows[index], memoryBytes: rows[stride + index])
     }
 }

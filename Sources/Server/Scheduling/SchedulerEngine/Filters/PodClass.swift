@@ -72,6 +72,8 @@ final class PodClass {
     var workloads: (version: UInt64, keys: [PodCounter.Key])?
     /// All labels of one of its pods, which others are likely to have too.
     private var labelsOfAPod: Labels?
+    /// The name of its pods' controller.
+    private var ownerName: String = ""
     /// In the last attempt, pods on nodes violated a rule, or required pods were missing.
     var isBlockedByPods = false
     /// A change since the last attempt may have unblocked its pods.
@@ -97,6 +99,11 @@ final class PodClass {
         }
     }
 
+    /// The Deployment of its pods; nil if they have none.
+    var workloadName: PodName? {
+        labelsOfAPod?.deploymentName(ofOwner: ownerName).map { PodName(key.namespace, $0) }
+    }
+
     /// Counts an attempt to schedule one of its pods.
     func countAttempt() { counter.evaluations.count(concernedFilters) }
 
@@ -104,6 +111,7 @@ final class PodClass {
     /// share memory.
     func sharing(_ pod: PodDescription) -> PodDescription {
         var pod = pod
+        ownerName = pod.mobility.ownerName
         if let known = labelsOfAPod, known == pod.labels { pod.labels = known } else { labelsOfAPod = pod.labels }
         pod.demand = key.demand
         pod.requests = key.requests

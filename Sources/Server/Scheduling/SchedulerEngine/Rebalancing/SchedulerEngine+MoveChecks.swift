@@ -94,7 +94,7 @@ extension SchedulerEngine {
 
     private func isUseful(_ move: PodMove, leaving: Set<String>?, nowSeconds: Int64) -> Bool {
         if let waiting = move.makesRoomFor { return pods[waiting]?.isWaiting ?? false }
-        guard let leaving, let target = table.indexByName[move.to] else { return true }
+        guard move.freesSource, let leaving, let target = table.indexByName[move.to] else { return true }
         return (move.opensNode || isInUse(target) || nominations.nodes.contains(move.to))
             && pods(on: move.from).allSatisfy {
                 ($0.isTerminating || $0.mobility.protectedUntilSeconds <= nowSeconds)

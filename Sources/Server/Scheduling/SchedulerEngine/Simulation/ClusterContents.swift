@@ -9,8 +9,7 @@ public struct ClusterContents: Sendable {
     /// The selectors of services, by namespace and name.
     public var services: [PodName: Labels] = [:]
     public var budgets: [PodName: DisruptionBudget] = [:]
-    /// The CPU and memory that pods use, where it is measured.
-    public var usage: [PodName: ResourceAmounts] = [:]
+    public var usage: ClusterUsage = ClusterUsage()
     /// The time of the contents, in seconds since 1970.
     public var nowSeconds: Int64 = 0
     public var devices = DeviceContents()
@@ -74,6 +73,7 @@ extension SchedulerEngine {
         contents.nodes = table.nodes.compactMap { $0?.description }
         contents.nodeVolumes = table.volumes
         contents.budgets = budgets
+        contents.usage = clusterInputs.usage
         contents.profiles = configuration.profiles
         contents.devices = devices.contents
         // In the order in which they came, so that a simulation repeats itself.

@@ -29,6 +29,7 @@ public struct PlacementSimulation: ~Copyable {
     public init(of cluster: ClusterContents, strategy: any SchedulingStrategy) {
         var engine = SchedulerEngine(
             .init(profiles: cluster.profiles, deviceSelectors: cluster.devices.selectors), strategy: strategy)
+        engine.clusterInputs.usage = cluster.usage
         for node in cluster.nodes { engine.upsert(node) }
         for (name, volumes) in cluster.nodeVolumes { engine.update(volumes, ofNode: name) }
         for (name, labels) in cluster.namespaces { engine.update(namespace: name, labels: labels) }
@@ -40,6 +41,7 @@ public struct PlacementSimulation: ~Copyable {
         for (name, slice) in cluster.devices.slices { engine.update(slice: slice, named: name) }
         for (name, claim) in cluster.devices.claims { engine.update(deviceClaim: claim, named: name, now: .zero) }
         for pod in cluster.pods where pod.nodeName != nil { engine.upsert(pod, now: .zero) }
+        engine.estimateUsage()
         useBefore = engine.use
         facts = PlanFacts(cluster)
         self.engine = engine

@@ -1,6 +1,6 @@
 internal import CSchedulerABI
 
-/// The parts of a strategy's input that are computed only on demand: devices, the mix of pods, and labels.
+/// The parts of a strategy's input that are computed only on demand: devices, the mix of pods, labels and usage.
 struct ClusterInputs {
     /// Increases with each change that may affect the scores of all nodes.
     private(set) var version: UInt64 = 0
@@ -10,6 +10,9 @@ struct ClusterInputs {
     private var mix: MixInput?
     private var nodeLabels: NodeLabelInput?
     private var podLabels: PodLabelInput?
+    /// Nil while no strategy reads it.
+    private(set) var usageInput: UsageInput?
+    var usage: ClusterUsage = ClusterUsage() { didSet { usageInput = nil } }
 
     /// Updates what the strategy reads, and adds it to `nodes`.
     mutating func describe(
@@ -35,11 +38,19 @@ struct ClusterInputs {
             nodeLabels = NodeLabelInput(labelKeys.ofNodes, table)
             version += 1
         }
+        if reads & MARTLET_READS_USAGE == 0 {
+            usageInput = nil
+        } else if usageInput?.fits(table) != true {
+            usageInput = UsageInput(usage, table)
+            version += 1
+        }
+        usageInput?.synchronize(with: table)
         if nodeChanges?.update(table, inputsVersion: version) != true {
             nodeChanges = NodeChanges(table, inputsVersion: version)
         }
         unsafe nodes.devices = devices?.base
         unsafe nodes.mix = mix?.base
+        unsafe nodes.used = usageInput?.used.base
         unsafe nodes.labels = nodeLabels?.labels.base
         unsafe nodes.label_count = UInt64(labelKeys.ofNodes.count)
     }

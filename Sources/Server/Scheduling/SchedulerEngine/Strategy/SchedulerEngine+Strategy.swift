@@ -36,6 +36,22 @@ extension SchedulerEngine {
         return true
     }
 
+    // MARK: Usage
+
+    /// Whether the strategy or its shadow needs ``record(_:now:)``.
+    public var readsUsage: Bool { strategy.readsUsage }
+
+    /// Adds a sample to the smoothed usage. After an empty one, requests take its place.
+    public mutating func record(_ sample: UsageSample, now: Duration) {
+        var usage = ClusterUsage(sample) { [pods] in pods[$0]?.nodeName }
+        usage.smooth(with: clusterInputs.usage, age: max(now - usageRecordedAt, .zero))
+        usageRecordedAt = now
+        clusterInputs.usage = usage
+    }
+
+    /// Derives the estimates from the pods that are on nodes now, instead of at the next decision.
+    public mutating func estimateUsage() { if readsUsage { _ = unsafe strategyNodes(reads: strategy.reads) } }
+
     // MARK: Input
 
     /// Returns the input for a class of pods whose cache is up to date. It is valid until the next one is built, or
@@ -47,6 +63,7 @@ extension SchedulerEngine {
         let nodes = unsafe strategyNodes(reads: reads)
         var description = unsafe inputBuilder.pod(pod, cache, table, &counters, &interPod, reads: reads)
         unsafe clusterInputs.describeLabels(of: pod, in: &description, table, &counters)
+        unsafe description.expected_usage = clusterInputs.usageInput?.expectedUsage(of: pod).base
         let rules = softRuleScores(pod, cache)
         unsafe softRules.describe(rules, in: &description, cache, table)
         for workload in interPod.workloads(of: pod) {

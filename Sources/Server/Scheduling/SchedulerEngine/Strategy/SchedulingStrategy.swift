@@ -104,6 +104,7 @@ public protocol SchedulingStrategy: AnyObject {
 }
 
 extension SchedulingStrategy {
+    public var readsUsage: Bool { reads & MARTLET_READS_USAGE != 0 }
     public var decidesWith: UInt64 { reads }
     public var separatesQuorums: Bool { false }
     public var labelKeys: LabelKeys { LabelKeys() }

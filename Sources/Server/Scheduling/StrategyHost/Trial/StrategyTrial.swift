@@ -15,6 +15,8 @@ public struct StrategyTrial {
         public var gpusAllocated = 0.0
         /// The same for pods that share GPUs.
         public var sharedGPUsAllocated = 0.0
+        /// The CPU usage of the busiest of 20 nodes, divided by their mean.
+        public var busiestNode: Double = 0
     }
 
     /// What the strategy did.
@@ -67,6 +69,13 @@ public struct StrategyTrial {
                 report.quality.coresInUse = inUse.reduce(0) { $0 + Int($1.allocatable.milliCPU / 1000) }
                 report.quality.workloadsOnOneNode = spans.count { $0 == 1 }
                 report.quality.servicePodsPending = nodes.count { $0 == nil }
+            case .usage:
+                var loads: [String: Double] = [:]
+                for case (let arrival, let node?) in zip(scenario.arrivals, nodes) {
+                    loads[node, default: 0] += arrival.usage?.x ?? 0
+                }
+                let mean: Double = loads.values.reduce(0, +) / Double(scenario.nodes.count)
+                report.quality.busiestNode = loads.values.max().map { $0 / mean } ?? 0
             case .gpus: report.quality.gpusAllocated = 100 * gpus / Double(scenario.gpuCount)
             case .sharedGPUs: report.quality.sharedGPUsAllocated = 100 * gpus / Double(scenario.gpuCount)
             }
@@ -94,7 +103,10 @@ public struct StrategyTrial {
         for slice in scenario.slices { engine.update(slice: slice, named: slice.pool) }
         engine.update(deviceClass: DeviceClassDescription(), named: TrialScenario.deviceClass, now: .zero)
         var nodes: [PodName: String] = [:]
+        var sample = UsageSample()
         for (number, arrival) in scenario.arrivals.enumerated() {
+            if number % TrialScenario.wave == 0, !sample.isEmpty { engine.record(sample, now: .seconds(number)) }
+            sample.pods[arrival.pod.name] = arrival.usage
             if let claim = arrival.claim { engine.update(deviceClaim: claim, named: arrival.pod.name, now: .zero) }
             engine.upsert(arrival.pod, now: .zero)
             guard (number + 1) % Self.burst == 0 || number + 1 == scenario.arrivals.count else { continue }

@@ -9,6 +9,8 @@ struct TrialScenario {
         case gpus
         /// The same with parts of GPUs, as claims.
         case sharedGPUs
+        /// Waves of pods with equal requests and different usage, on equal nodes.
+        case usage
     }
 
     /// A pod, its claim, and the GPUs that it requests in either way.
@@ -16,6 +18,8 @@ struct TrialScenario {
         var pod: PodDescription
         var claim: DeviceClaimDescription?
         var gpus = 0.0
+        /// Nil if it is not measured.
+        var usage: UsedAmounts?
     }
 
     private static let gpu = "example.com/gpu"
@@ -28,6 +32,11 @@ struct TrialScenario {
     private(set) var gpuCount = 0
 
     init(_ kind: Kind) {
+        guard kind != .usage else {
+            nodes = (0..<Self.wave).map(Self.equalNode)
+            arrivals = (0..<10 * Self.wave).map(Self.measuredPod)
+            return
+        }
         guard kind != .services else {
             nodes = (0..<100).map(Self.node)
             arrivals = (0..<999).map { Arrival(pod: Self.pod($0)) }
@@ -93,6 +102,28 @@ struct TrialScenario {
         arrival.pod.deviceClaims = PodDeviceClaims([.init(label: "gpu", name: name.name)])
         arrival.gpus *= Double(shape.percent) / 100
         return arrival
+    }
+
+    // MARK: Usage
+
+    /// The usage is measured after so many pods.
+    static let wave: Int = 20
+
+    private static func equalNode(_ number: Int) -> NodeDescription {
+        NodeDescription(
+            name: "node-\(number)", labels: [NodeDescription.hostnameLabel: "node-\(number)"],
+            allocatable: ResourceAmounts(milliCPU: 16_000, memoryBytes: 64 << 30, pods: 110))
+    }
+
+    /// Each of the first five pods uses almost as much as an average node will. Ten workloads share the others.
+    private static func measuredPod(_ number: Int) -> Arrival {
+        let workload: Int = number < 5 ? 0 : 1 + number % 10
+        let amounts = ResourceAmounts(milliCPU: 500, memoryBytes: 1 << 30)
+        let pod = PodDescription(
+            name: PodName("default", "load-\(workload)-\(number)"), uid: "\(number)", labels: ["app": "\(workload)"],
+            requests: PodRequests(containers: [ContainerRequests(amounts)]), owner: "\(workload)", isReplica: true)
+        let milliCPU: Double = workload == 0 ? 6500 : Double(100 * workload)
+        return Arrival(pod: pod, usage: UsedAmounts(milliCPU, milliCPU * Double(1 << 20)))
     }
 
     // MARK: Services

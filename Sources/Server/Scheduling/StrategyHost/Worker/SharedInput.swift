@@ -92,6 +92,7 @@ internal import SchedulerEngine
         unsafe column(nodes.allocatable, known.nodes.allocatable, rows: sizes.rows)
         unsafe column(nodes.requested, known.nodes.requested, rows: sizes.rows)
         unsafe column(nodes.scoring_requested, known.nodes.scoring_requested, rows: 2)
+        unsafe column(nodes.used, known.nodes.used, rows: 2)
         unsafe column(nodes.zone_of_node, known.nodes.zone_of_node, rows: 1)
         unsafe column(nodes.tied_pods, known.nodes.tied_pods, rows: 1)
         resident?.appliedCount = changes.nodes.count
@@ -107,6 +108,7 @@ internal import SchedulerEngine
         unsafe array(&nodes.allocatable, sizes.rows * stride)
         unsafe array(&nodes.requested, sizes.rows * stride)
         unsafe array(&nodes.scoring_requested, 2 * stride)
+        unsafe array(&nodes.used, 2 * stride)
         unsafe array(&nodes.zone_of_node, stride)
         unsafe array(&nodes.tied_pods, stride)
         unsafe array(&nodes.labels, Int(source.label_count)) { pointer in
@@ -147,6 +149,7 @@ internal import SchedulerEngine
         let labelCount = unsafe Int(pod.label_count)
         unsafe array(&pod.requests, sizes.rows)
         unsafe array(&pod.scoring_requests, 2)
+        unsafe array(&pod.expected_usage, 2)
         if let first = unsafe first {
             unsafe pod.feasible = first.feasible
             unsafe pod.notes = first.notes

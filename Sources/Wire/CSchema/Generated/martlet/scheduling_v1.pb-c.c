@@ -71,7 +71,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy__des
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_spec__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_spec__field_descriptors[6] =
 {
   {
     "strategy",
@@ -133,18 +133,31 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "shadowConfig",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SchedulingPolicySpec, shadowconfig),
+    &kubernetes__runtime__raw_extension__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_policy_spec__field_indices_by_name[] = {
   1,   /* field[1] = config */
   3,   /* field[3] = promoteAfter */
   4,   /* field[4] = rebalance */
   2,   /* field[2] = shadow */
+  5,   /* field[5] = shadowConfig */
   0,   /* field[0] = strategy */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_policy_spec__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec__descriptor =
 {
@@ -154,7 +167,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec
   "Martlet__Scheduling__V1__SchedulingPolicySpec",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingPolicySpec),
-  5,
+  6,
   martlet__scheduling__v1__scheduling_policy_spec__field_descriptors,
   martlet__scheduling__v1__scheduling_policy_spec__field_indices_by_name,
   1,  martlet__scheduling__v1__scheduling_policy_spec__number_ranges,
@@ -586,7 +599,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__member_library__descri
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[17] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[18] =
 {
   {
     "phase",
@@ -792,12 +805,25 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "imbalances",
+    18,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, n_imbalances),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, imbalances),
+    &martlet__scheduling__v1__imbalance__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_by_name[] = {
   6,   /* field[6] = completedMoves */
   8,   /* field[8] = evictions */
   10,   /* field[10] = evictionsLastHour */
   9,   /* field[9] = freedNodes */
+  17,   /* field[17] = imbalances */
   16,   /* field[16] = keptNodes */
   1,   /* field[1] = message */
   7,   /* field[7] = moves */
@@ -815,7 +841,7 @@ static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_b
 static const ProtobufCIntRange martlet__scheduling__v1__rebalance_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 17 }
+  { 0, 18 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor =
 {
@@ -825,7 +851,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__desc
   "Martlet__Scheduling__V1__RebalanceStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__RebalanceStatus),
-  17,
+  18,
   martlet__scheduling__v1__rebalance_status__field_descriptors,
   martlet__scheduling__v1__rebalance_status__field_indices_by_name,
   1,  martlet__scheduling__v1__rebalance_status__number_ranges,
@@ -960,7 +986,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__eviction_count__descri
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_move__field_descriptors[12] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_move__field_descriptors[13] =
 {
   {
     "namespace",
@@ -1106,8 +1132,21 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_move__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "balances",
+    21,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, balances),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__pod_move__field_indices_by_name[] = {
+  12,   /* field[12] = balances */
   8,   /* field[8] = controllerUID */
   3,   /* field[3] = from */
   5,   /* field[5] = makesRoomFor */
@@ -1125,7 +1164,7 @@ static const ProtobufCIntRange martlet__scheduling__v1__pod_move__number_ranges[
 {
   { 1, 0 },
   { 20, 11 },
-  { 0, 12 }
+  { 0, 13 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor =
 {
@@ -1135,7 +1174,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor =
   "Martlet__Scheduling__V1__PodMove",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__PodMove),
-  12,
+  13,
   martlet__scheduling__v1__pod_move__field_descriptors,
   martlet__scheduling__v1__pod_move__field_indices_by_name,
   2,  martlet__scheduling__v1__pod_move__number_ranges,
@@ -1488,7 +1527,58 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_placement__descrip
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_placement_status__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_placement_status__expected_usage_entry__field_descriptors[2] =
+{
+  {
+    "key",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry, key),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "value",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry, value),
+    &kubernetes__quantity__quantity__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__pod_placement_status__expected_usage_entry__field_indices_by_name[] = {
+  0,   /* field[0] = key */
+  1,   /* field[1] = value */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__pod_placement_status__expected_usage_entry__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_placement_status__expected_usage_entry__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.PodPlacementStatus.ExpectedUsageEntry",
+  "ExpectedUsageEntry",
+  "Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry),
+  2,
+  martlet__scheduling__v1__pod_placement_status__expected_usage_entry__field_descriptors,
+  martlet__scheduling__v1__pod_placement_status__expected_usage_entry__field_indices_by_name,
+  1,  martlet__scheduling__v1__pod_placement_status__expected_usage_entry__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_placement_status__field_descriptors[8] =
 {
   {
     "node",
@@ -1574,8 +1664,21 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_placement_sta
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "expectedUsage",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__PodPlacementStatus, n_expectedusage),
+    offsetof(Martlet__Scheduling__V1__PodPlacementStatus, expectedusage),
+    &martlet__scheduling__v1__pod_placement_status__expected_usage_entry__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__pod_placement_status__field_indices_by_name[] = {
+  7,   /* field[7] = expectedUsage */
   3,   /* field[3] = feasibleNodes */
   2,   /* field[2] = message */
   0,   /* field[0] = node */
@@ -1587,7 +1690,7 @@ static const unsigned martlet__scheduling__v1__pod_placement_status__field_indic
 static const ProtobufCIntRange martlet__scheduling__v1__pod_placement_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_placement_status__descriptor =
 {
@@ -1597,7 +1700,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_placement_status__
   "Martlet__Scheduling__V1__PodPlacementStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__PodPlacementStatus),
-  7,
+  8,
   martlet__scheduling__v1__pod_placement_status__field_descriptors,
   martlet__scheduling__v1__pod_placement_status__field_indices_by_name,
   1,  martlet__scheduling__v1__pod_placement_status__number_ranges,
@@ -1655,7 +1758,58 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__node_placement__scores
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__node_placement__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__node_placement__usage_entry__field_descriptors[2] =
+{
+  {
+    "key",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__NodePlacement__UsageEntry, key),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "value",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__NodePlacement__UsageEntry, value),
+    &kubernetes__quantity__quantity__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__node_placement__usage_entry__field_indices_by_name[] = {
+  0,   /* field[0] = key */
+  1,   /* field[1] = value */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__node_placement__usage_entry__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__node_placement__usage_entry__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.NodePlacement.UsageEntry",
+  "UsageEntry",
+  "Martlet__Scheduling__V1__NodePlacement__UsageEntry",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__NodePlacement__UsageEntry),
+  2,
+  martlet__scheduling__v1__node_placement__usage_entry__field_descriptors,
+  martlet__scheduling__v1__node_placement__usage_entry__field_indices_by_name,
+  1,  martlet__scheduling__v1__node_placement__usage_entry__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__node_placement__field_descriptors[6] =
 {
   {
     "name",
@@ -1717,6 +1871,18 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__node_placement__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "usage",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__NodePlacement, n_usage),
+    offsetof(Martlet__Scheduling__V1__NodePlacement, usage),
+    &martlet__scheduling__v1__node_placement__usage_entry__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__node_placement__field_indices_by_name[] = {
   4,   /* field[4] = change */
@@ -1724,11 +1890,12 @@ static const unsigned martlet__scheduling__v1__node_placement__field_indices_by_
   0,   /* field[0] = name */
   1,   /* field[1] = score */
   2,   /* field[2] = scores */
+  5,   /* field[5] = usage */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__node_placement__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__node_placement__descriptor =
 {
@@ -1738,7 +1905,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__node_placement__descri
   "Martlet__Scheduling__V1__NodePlacement",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__NodePlacement),
-  5,
+  6,
   martlet__scheduling__v1__node_placement__field_descriptors,
   martlet__scheduling__v1__node_placement__field_indices_by_name,
   1,  martlet__scheduling__v1__node_placement__number_ranges,
@@ -2104,7 +2271,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__consolidation_spec__de
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_options__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_options__field_descriptors[9] =
 {
   {
     "nodeSelector",
@@ -2190,10 +2357,36 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_options__fie
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "balance",
+    8,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__PlanOptions, has_balance),
+    offsetof(Martlet__Scheduling__V1__PlanOptions, balance),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "maxUsagePercent",
+    9,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT32,
+    offsetof(Martlet__Scheduling__V1__PlanOptions, has_maxusagepercent),
+    offsetof(Martlet__Scheduling__V1__PlanOptions, maxusagepercent),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__plan_options__field_indices_by_name[] = {
   5,   /* field[5] = allow */
+  7,   /* field[7] = balance */
   4,   /* field[4] = headroomPercent */
+  8,   /* field[8] = maxUsagePercent */
   3,   /* field[3] = minAge */
   1,   /* field[1] = namespaceSelector */
   0,   /* field[0] = nodeSelector */
@@ -2203,7 +2396,7 @@ static const unsigned martlet__scheduling__v1__plan_options__field_indices_by_na
 static const ProtobufCIntRange martlet__scheduling__v1__plan_options__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_options__descriptor =
 {
@@ -2213,7 +2406,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_options__descript
   "Martlet__Scheduling__V1__PlanOptions",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__PlanOptions),
-  7,
+  9,
   martlet__scheduling__v1__plan_options__field_descriptors,
   martlet__scheduling__v1__plan_options__field_indices_by_name,
   1,  martlet__scheduling__v1__plan_options__number_ranges,
@@ -2399,7 +2592,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__descr
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_status__field_descriptors[11] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_status__field_descriptors[12] =
 {
   {
     "pods",
@@ -2533,9 +2726,22 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simula
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "imbalances",
+    12,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_imbalances),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, imbalances),
+    &martlet__scheduling__v1__imbalance__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_simulation_status__field_indices_by_name[] = {
   3,   /* field[3] = freedNodes */
+  11,   /* field[11] = imbalances */
   4,   /* field[4] = keptNodes */
   5,   /* field[5] = lostRedundancy */
   2,   /* field[2] = moves */
@@ -2550,7 +2756,7 @@ static const unsigned martlet__scheduling__v1__scheduling_simulation_status__fie
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_simulation_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_status__descriptor =
 {
@@ -2560,10 +2766,87 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_
   "Martlet__Scheduling__V1__SchedulingSimulationStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingSimulationStatus),
-  11,
+  12,
   martlet__scheduling__v1__scheduling_simulation_status__field_descriptors,
   martlet__scheduling__v1__scheduling_simulation_status__field_indices_by_name,
   1,  martlet__scheduling__v1__scheduling_simulation_status__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__imbalance__field_descriptors[4] =
+{
+  {
+    "reason",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__Imbalance, reason),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "subject",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__Imbalance, subject),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__Imbalance, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "obstacle",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__Imbalance, obstacle),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__imbalance__field_indices_by_name[] = {
+  2,   /* field[2] = message */
+  3,   /* field[3] = obstacle */
+  0,   /* field[0] = reason */
+  1,   /* field[1] = subject */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__imbalance__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__imbalance__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.Imbalance",
+  "Imbalance",
+  "Martlet__Scheduling__V1__Imbalance",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__Imbalance),
+  4,
+  martlet__scheduling__v1__imbalance__field_descriptors,
+  martlet__scheduling__v1__imbalance__field_indices_by_name,
+  1,  martlet__scheduling__v1__imbalance__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };

@@ -38,8 +38,10 @@ typedef struct Martlet__Scheduling__V1__ShadowDifference Martlet__Scheduling__V1
 typedef struct Martlet__Scheduling__V1__SchedulingPolicyList Martlet__Scheduling__V1__SchedulingPolicyList;
 typedef struct Martlet__Scheduling__V1__PodPlacement Martlet__Scheduling__V1__PodPlacement;
 typedef struct Martlet__Scheduling__V1__PodPlacementStatus Martlet__Scheduling__V1__PodPlacementStatus;
+typedef struct Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry;
 typedef struct Martlet__Scheduling__V1__NodePlacement Martlet__Scheduling__V1__NodePlacement;
 typedef struct Martlet__Scheduling__V1__NodePlacement__ScoresEntry Martlet__Scheduling__V1__NodePlacement__ScoresEntry;
+typedef struct Martlet__Scheduling__V1__NodePlacement__UsageEntry Martlet__Scheduling__V1__NodePlacement__UsageEntry;
 typedef struct Martlet__Scheduling__V1__FailedFilter Martlet__Scheduling__V1__FailedFilter;
 typedef struct Martlet__Scheduling__V1__FailedFilter__MissingEntry Martlet__Scheduling__V1__FailedFilter__MissingEntry;
 typedef struct Martlet__Scheduling__V1__SchedulingSimulation Martlet__Scheduling__V1__SchedulingSimulation;
@@ -50,6 +52,7 @@ typedef struct Martlet__Scheduling__V1__SimulatedPods Martlet__Scheduling__V1__S
 typedef struct Martlet__Scheduling__V1__SimulatedNodes Martlet__Scheduling__V1__SimulatedNodes;
 typedef struct Martlet__Scheduling__V1__SimulatedNodes__LabelsEntry Martlet__Scheduling__V1__SimulatedNodes__LabelsEntry;
 typedef struct Martlet__Scheduling__V1__SchedulingSimulationStatus Martlet__Scheduling__V1__SchedulingSimulationStatus;
+typedef struct Martlet__Scheduling__V1__Imbalance Martlet__Scheduling__V1__Imbalance;
 typedef struct Martlet__Scheduling__V1__PlanRisk Martlet__Scheduling__V1__PlanRisk;
 typedef struct Martlet__Scheduling__V1__LossCheck Martlet__Scheduling__V1__LossCheck;
 typedef struct Martlet__Scheduling__V1__PlanObstacle Martlet__Scheduling__V1__PlanObstacle;
@@ -83,12 +86,13 @@ struct  Martlet__Scheduling__V1__SchedulingPolicySpec
   char *strategy;
   Kubernetes__Runtime__RawExtension *config;
   char *shadow;
+  Kubernetes__Runtime__RawExtension *shadowconfig;
   Kubernetes__Meta__V1__Duration *promoteafter;
   Martlet__Scheduling__V1__RebalanceSpec *rebalance;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_POLICY_SPEC__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_policy_spec__descriptor) \
-    , NULL, NULL, NULL, NULL, NULL }
+    , NULL, NULL, NULL, NULL, NULL, NULL }
 
 
 struct  Martlet__Scheduling__V1__RebalanceSpec
@@ -200,10 +204,12 @@ struct  Martlet__Scheduling__V1__RebalanceStatus
   Martlet__Scheduling__V1__SkippedWorkload **skipped;
   size_t n_keptnodes;
   Martlet__Scheduling__V1__KeptNode **keptnodes;
+  size_t n_imbalances;
+  Martlet__Scheduling__V1__Imbalance **imbalances;
 };
 #define MARTLET__SCHEDULING__V1__REBALANCE_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_status__descriptor) \
-    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, NULL, NULL, 0,NULL, 0,NULL }
+    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, NULL, NULL, 0,NULL, 0,NULL, 0,NULL }
 
 
 struct  Martlet__Scheduling__V1__SkippedWorkload
@@ -248,10 +254,11 @@ struct  Martlet__Scheduling__V1__PodMove
   protobuf_c_boolean surge;
   protobuf_c_boolean has_opensnode;
   protobuf_c_boolean opensnode;
+  char *balances;
 };
 #define MARTLET__SCHEDULING__V1__POD_MOVE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__pod_move__descriptor) \
-    , NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 0, 0, 0, 0 }
+    , NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 0, 0, 0, 0, NULL }
 
 
 struct  Martlet__Scheduling__V1__ActiveStrategy
@@ -319,6 +326,17 @@ struct  Martlet__Scheduling__V1__PodPlacement
     , NULL, NULL }
 
 
+struct  Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry
+{
+  ProtobufCMessage base;
+  char *key;
+  Kubernetes__Quantity__Quantity *value;
+};
+#define MARTLET__SCHEDULING__V1__POD_PLACEMENT_STATUS__EXPECTED_USAGE_ENTRY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__pod_placement_status__expected_usage_entry__descriptor) \
+    , NULL, NULL }
+
+
 struct  Martlet__Scheduling__V1__PodPlacementStatus
 {
   ProtobufCMessage base;
@@ -332,10 +350,12 @@ struct  Martlet__Scheduling__V1__PodPlacementStatus
   char *smallestchange;
   size_t n_nodes;
   Martlet__Scheduling__V1__NodePlacement **nodes;
+  size_t n_expectedusage;
+  Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry **expectedusage;
 };
 #define MARTLET__SCHEDULING__V1__POD_PLACEMENT_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__pod_placement_status__descriptor) \
-    , NULL, NULL, NULL, 0, 0, 0, 0, NULL, 0,NULL }
+    , NULL, NULL, NULL, 0, 0, 0, 0, NULL, 0,NULL, 0,NULL }
 
 
 struct  Martlet__Scheduling__V1__NodePlacement__ScoresEntry
@@ -350,6 +370,17 @@ struct  Martlet__Scheduling__V1__NodePlacement__ScoresEntry
     , NULL, 0, 0 }
 
 
+struct  Martlet__Scheduling__V1__NodePlacement__UsageEntry
+{
+  ProtobufCMessage base;
+  char *key;
+  Kubernetes__Quantity__Quantity *value;
+};
+#define MARTLET__SCHEDULING__V1__NODE_PLACEMENT__USAGE_ENTRY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__node_placement__usage_entry__descriptor) \
+    , NULL, NULL }
+
+
 struct  Martlet__Scheduling__V1__NodePlacement
 {
   ProtobufCMessage base;
@@ -361,10 +392,12 @@ struct  Martlet__Scheduling__V1__NodePlacement
   size_t n_failed;
   Martlet__Scheduling__V1__FailedFilter **failed;
   char *change;
+  size_t n_usage;
+  Martlet__Scheduling__V1__NodePlacement__UsageEntry **usage;
 };
 #define MARTLET__SCHEDULING__V1__NODE_PLACEMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__node_placement__descriptor) \
-    , NULL, 0, 0, 0,NULL, 0,NULL, NULL }
+    , NULL, 0, 0, 0,NULL, 0,NULL, NULL, 0,NULL }
 
 
 struct  Martlet__Scheduling__V1__FailedFilter__MissingEntry
@@ -450,10 +483,14 @@ struct  Martlet__Scheduling__V1__PlanOptions
   char **allow;
   protobuf_c_boolean has_survivenodeloss;
   protobuf_c_boolean survivenodeloss;
+  protobuf_c_boolean has_balance;
+  protobuf_c_boolean balance;
+  protobuf_c_boolean has_maxusagepercent;
+  int32_t maxusagepercent;
 };
 #define MARTLET__SCHEDULING__V1__PLAN_OPTIONS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__plan_options__descriptor) \
-    , NULL, NULL, NULL, NULL, 0, 0, 0,NULL, 0, 0 }
+    , NULL, NULL, NULL, NULL, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__SimulatedPods
@@ -516,10 +553,25 @@ struct  Martlet__Scheduling__V1__SchedulingSimulationStatus
   Martlet__Scheduling__V1__LossCheck *zoneloss;
   size_t n_obstacles;
   Martlet__Scheduling__V1__PlanObstacle **obstacles;
+  size_t n_imbalances;
+  Martlet__Scheduling__V1__Imbalance **imbalances;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_SIMULATION_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_simulation_status__descriptor) \
-    , 0,NULL, NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NULL, NULL, 0,NULL }
+    , 0,NULL, NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NULL, NULL, 0,NULL, 0,NULL }
+
+
+struct  Martlet__Scheduling__V1__Imbalance
+{
+  ProtobufCMessage base;
+  char *reason;
+  char *subject;
+  char *message;
+  char *obstacle;
+};
+#define MARTLET__SCHEDULING__V1__IMBALANCE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__imbalance__descriptor) \
+    , NULL, NULL, NULL, NULL }
 
 
 struct  Martlet__Scheduling__V1__PlanRisk
@@ -714,11 +766,17 @@ typedef void (*Martlet__Scheduling__V1__SchedulingPolicyList_Closure)
 typedef void (*Martlet__Scheduling__V1__PodPlacement_Closure)
                  (const Martlet__Scheduling__V1__PodPlacement *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry_Closure)
+                 (const Martlet__Scheduling__V1__PodPlacementStatus__ExpectedUsageEntry *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduling__V1__PodPlacementStatus_Closure)
                  (const Martlet__Scheduling__V1__PodPlacementStatus *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__NodePlacement__ScoresEntry_Closure)
                  (const Martlet__Scheduling__V1__NodePlacement__ScoresEntry *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__NodePlacement__UsageEntry_Closure)
+                 (const Martlet__Scheduling__V1__NodePlacement__UsageEntry *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__NodePlacement_Closure)
                  (const Martlet__Scheduling__V1__NodePlacement *message,
@@ -752,6 +810,9 @@ typedef void (*Martlet__Scheduling__V1__SimulatedNodes_Closure)
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SchedulingSimulationStatus_Closure)
                  (const Martlet__Scheduling__V1__SchedulingSimulationStatus *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__Imbalance_Closure)
+                 (const Martlet__Scheduling__V1__Imbalance *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__PlanRisk_Closure)
                  (const Martlet__Scheduling__V1__PlanRisk *message,
@@ -800,8 +861,10 @@ extern const ProtobufCMessageDescriptor martlet__scheduling__v1__shadow_differen
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_list__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_placement__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_placement_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_placement_status__expected_usage_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__node_placement__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__node_placement__scores_entry__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__node_placement__usage_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__failed_filter__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__failed_filter__missing_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation__descriptor;
@@ -812,6 +875,7 @@ extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_pods_
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__labels_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__imbalance__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_risk__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__loss_check__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_obstacle__descriptor;

@@ -7,8 +7,10 @@ public struct PodMove: Equatable, Sendable {
     public var from: String
     /// Empty if the move leaves the choice to the cluster's scheduler.
     public var to: String
-    /// The waiting pod that gets the room on ``from``; nil if the move helps to free that node.
+    /// The waiting pod that gets the room on ``from``.
     public var makesRoomFor: PodName?
+    /// The kind of imbalance that it reduces.
+    public var balances: Imbalance.Reason?
     /// Whether the replacement starts before the pod is removed.
     public var surges = false
     /// Whether the target had no workload when the plan was made.
@@ -17,6 +19,8 @@ public struct PodMove: Equatable, Sendable {
     public var isDrain = false
 
     public var hasTarget: Bool { !to.isEmpty }
+    /// Whether its purpose is that ``from`` has no workload.
+    public var freesSource: Bool { makesRoomFor == nil && balances == nil }
 
     public init(pod: PodName, uid: String, from: String, to: String, makesRoomFor: PodName? = nil) {
         self.pod = pod
@@ -60,11 +64,30 @@ public struct ConsolidationPlan: Equatable, Sendable {
     public var risks: [PlanRisk] = []
     /// In descending order of what removing them would save.
     public var obstacles: [PlanObstacle] = []
+    /// Empty unless the plan balances.
+    public var imbalances: [Imbalance] = []
     public var nodeLoss: LossCheck?
     /// nil unless the cluster has several zones.
     public var zoneLoss: LossCheck?
 
     public init() {}
+}
+
+/// A workload whose pods are spread unevenly, or an overloaded node.
+public struct Imbalance: Equatable, Sendable {
+    public enum Reason: String, CaseIterable, Sendable {
+        case topologySpread = "TopologySpread"
+        case zones = "Zones"
+        case usage = "Usage"
+    }
+
+    public var reason: Reason
+    /// `Deployment shop/web`, `Node node-1`
+    public var subject: String
+    /// The state before the plan.
+    public var message: String
+    /// Why the plan does not repair it completely; nil if it does.
+    public var obstacle: String?
 }
 
 /// A node that a plan does not free.
@@ -97,6 +120,8 @@ public struct KeptNode: Equatable, Sendable {
         case platform = "Platform"
         case idleGPUs = "IdleGPUs"
         case headroom = "Headroom"
+        case usage = "Usage"
+        case skew = "Skew"
         case outOfScope = "OutOfScope"
         case minAge = "MinAge"
         case nodeLoss = "NodeLoss"

@@ -31,7 +31,16 @@ extension ConsolidationPlanner {
         keepPlaces(of: pod, &found)
         keepGPUsUsable(pod, from: origin, &found)
         keepHeadroom(for: pod, &found)
-        guard !found.nodes.isEmpty, !limits.options.allows(.softRules) else { return found }
+        keepBelowUsageLimit(pod, &found)
+        keepSoftRules(of: pod, from: origin, cache, &found)
+        keepSpread(of: pod, from: origin, &found)
+        return found
+    }
+
+    private mutating func keepSoftRules(
+        of pod: PodEntry, from origin: Int, _ cache: ClassCache, _ found: inout Candidates
+    ) {
+        guard !found.nodes.isEmpty, !limits.options.allows(.softRules) else { return }
         for score in engine.softRuleScores(pod.podClass, cache) {
             let cause = KeptNode.Cause(
                 .softRule, pod: pod.description.name,
@@ -39,7 +48,36 @@ extension ConsolidationPlanner {
                 remedy: "remove the preference", or: .softRules)
             found.exclude(cause) { score.prefers(origin, to: $0) }
         }
-        return found
+    }
+
+    /// No move makes work for a later plan that balances.
+    private mutating func keepSpread(of pod: PodEntry, from origin: Int, _ found: inout Candidates) {
+        for goal in spreadGoals.goals(of: pod.podClass, in: &engine)
+        where !found.nodes.isEmpty && (goal.isRequired || !limits.options.allows(.softRules)) {
+            var additions: SpreadGoal.Additions = goal.additions(in: &engine)
+            let before: Int = additions.movesNeeded(withPodOn: origin)
+            let text = "fits only on nodes that would spread its workload less evenly over \(goal.domainsName)"
+            found.exclude(.init(.skew, pod: pod.description.name, text)) {
+                additions.movesNeeded(withPodOn: $0) > before
+            }
+        }
+    }
+
+    private func keepBelowUsageLimit(_ pod: PodEntry, _ found: inout Candidates) {
+        guard !facts.usage.isEmpty else { return }
+        let percent: Int = limits.options.targetUsagePercentMax
+        let own: UsedAmounts = trial.estimates.used(by: pod)
+        let text = "fits only on nodes that would then use more than \(percent) % of their CPU or memory"
+        found.exclude(.init(.usage, pod: pod.description.name, text)) { node in
+            let load: UsedAmounts = share(trial.used[node] + own, of: node)
+            return (0..<2).contains { own[$0] > 0 && load[$0] > Double(percent) / 100 }
+        }
+    }
+
+    /// The fractions of a node's CPU and memory. Zero for what it does not offer.
+    func share(_ amounts: UsedAmounts, of node: Int) -> UsedAmounts {
+        let offered: UsedAmounts = engine.table.nodes[node]?.description.allocatable.cpuAndMemory ?? .zero
+        return (amounts / offered).replacing(with: 0, where: offered .<= 0)
     }
 
     /// Applies the rules that moving other pods from a node cannot satisfy.

@@ -28,7 +28,11 @@ extension ConsolidationPlanner {
 
     /// The best target for a pod that has no node; nil if it fits on none.
     mutating func target(for pod: PodEntry, except excluded: [Int], by choice: TargetChoice) -> Int? {
-        let allowed: [Int] = candidates(for: pod, among: targets, except: excluded).nodes
+        best(of: candidates(for: pod, among: targets, except: excluded).nodes, for: pod, by: choice)
+    }
+
+    /// Returns nil if no node is allowed.
+    mutating func best(of allowed: [Int], for pod: PodEntry, by choice: TargetChoice) -> Int? {
         var preferred: [Int] = allowed.filter { isPreferred[$0] }
         // Kubernetes' scores know only CPU and memory.
         if choice == .strategy, engine.weights(for: pod.podClass) != nil {

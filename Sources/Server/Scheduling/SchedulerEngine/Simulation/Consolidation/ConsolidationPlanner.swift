@@ -1,6 +1,6 @@
 import ByteText
 
-/// Plans the moves that make room for waiting pods and free nodes.
+/// Plans the moves that make room for waiting pods and free nodes, drain nodes, or balance them.
 ///
 /// Tries to empty the nodes one after the other, the cheapest first, until none can be emptied. So a second plan for the
 /// resulting cluster has no moves, unless rules about zones, devices or waiting pods fix a target. Every move passes the scheduler's filters, and the strategy chooses its target. A pod
@@ -27,6 +27,7 @@ struct ConsolidationPlanner: ~Copyable {
     /// Numbers of moved pods whose target cannot change any more, because later moves may depend on it.
     private var settled: Set<UInt64> = []
     var targetChanges: TargetChanges
+    var spreadGoals: SpreadGoals
     let stranding: Stranding
     /// The nodes that pods may be moved to, in the order of their names.
     var targets: [Int] = [] { didSet { knownRoom = nil } }
@@ -68,6 +69,7 @@ struct ConsolidationPlanner: ~Copyable {
         trial = TrialMoves(engine, facts: facts, successor: successor)
         stranding = Stranding(engine.table)
         targetChanges = TargetChanges(engine.classes.values)
+        spreadGoals = SpreadGoals(nodes: limits.options.nodes)
         self.engine = engine
         self.limits = limits
         self.facts = facts
@@ -80,8 +82,18 @@ struct ConsolidationPlanner: ~Copyable {
     mutating func run() {
         guard limits.drainedNodes.isEmpty else { return drain() }
         let before: (node: LossCheck, zone: LossCheck?) = checkLosses(countingEmptyNodes: true)
-        makeRoomForWaitingPods()
+        if !limits.options.balances { makeRoomForWaitingPods() }
         if limits.options.survivesNodeLoss { podsAtRiskMax = podsAtRisk() }
+        if limits.options.balances { balance() } else { pack() }
+        plan.openedNodes = nodesInUse.filter { !wasInUse[$0] }.compactMap { engine.nodeName(at: $0) }
+        plan.risks = risks()
+        (plan.nodeLoss, plan.zoneLoss) =
+            plan.moves.isEmpty ? before : checkLosses(countingEmptyNodes: limits.options.balances)
+        plan.nodeLoss?.survivesBefore = before.node.survives
+        plan.zoneLoss?.survivesBefore = before.zone?.survives ?? false
+    }
+
+    private mutating func pack() {
         for node in nodesInUse { anchorOfNode[node] = ownAnchor(ofNode: node) ?? podAnchors(on: node).first?.cause }
         if hasPrices { keepCheapestNodes() }
         repeat {
@@ -93,12 +105,7 @@ struct ConsolidationPlanner: ~Copyable {
             guard let name = engine.nodeName(at: node) else { return nil }
             return cause(ofKeeping: node).map { KeptNode(name: name, cause: $0) }
         }
-        plan.openedNodes = nodesInUse.filter { !wasInUse[$0] }.compactMap { engine.nodeName(at: $0) }
-        plan.risks = risks()
         plan.obstacles = obstacles()
-        (plan.nodeLoss, plan.zoneLoss) = plan.moves.isEmpty ? before : checkLosses(countingEmptyNodes: false)
-        plan.nodeLoss?.survivesBefore = before.node.survives
-        plan.zoneLoss?.survivesBefore = before.zone?.survives ?? false
     }
 
     /// The pods that must leave a node before it is free.
@@ -246,7 +253,7 @@ struct ConsolidationPlanner: ~Copyable {
     }
 
     /// Adds the trial's moves to the plan.
-    mutating func commit(makingRoomFor waiting: PodName? = nil) {
+    mutating func commit(makingRoomFor waiting: PodName? = nil, balancing: Imbalance.Reason? = nil) {
         knownRoom = nil
         for step in trial.commit() {
             let pod: PodEntry = step.pod
@@ -261,6 +268,7 @@ struct ConsolidationPlanner: ~Copyable {
                         pod: pod.description.name, uid: pod.description.uid, from: from, to: to, makesRoomFor: waiting))
             }
             plan.moves[index].to = to
+            plan.moves[index].balances = balancing
             plan.moves[index].isDrain = !limits.drainedNodes.isEmpty
             plan.moves[index].surges = facts.surges(pod.description)
             if case .placed(let target) = pod.state { plan.moves[index].opensNode = !wasInUse[target] }

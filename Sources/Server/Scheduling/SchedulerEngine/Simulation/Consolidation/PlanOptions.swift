@@ -20,6 +20,10 @@ public struct PlanOptions: Equatable, Sendable {
     public var permissions: Set<Permission> = []
     /// Whether the nodes that stay in use keep room for the pods of any one of them.
     public var survivesNodeLoss = false
+    /// Whether the plan repairs imbalances, and frees no node.
+    public var balances: Bool = false
+    /// A node that really uses more of its CPU or memory is overloaded.
+    public var usagePercentMax: Int = 80
     /// An operator has named the nodes to drain. As with `kubectl drain`, annotations and local data keep no pod, and
     /// pods that cannot surge are evicted.
     public var isExplicitDrain = false
@@ -29,6 +33,9 @@ public struct PlanOptions: Equatable, Sendable {
     public var assumesRemedies = false
 
     public init() {}
+
+    /// No move takes a node above this. The distance to ``usagePercentMax`` keeps noise from undoing a move.
+    var targetUsagePercentMax: Int { usagePercentMax - min(10, 100 - usagePercentMax) }
 
     public func allows(_ permission: Permission) -> Bool { assumesRemedies || permissions.contains(permission) }
 
@@ -43,7 +50,7 @@ public struct PlanOptions: Equatable, Sendable {
 struct PlanFacts {
     let owners: [String: OwnerDescription]
     let namespaces: [String: Labels]
-    let usage: [PodName: ResourceAmounts]
+    let usage: ClusterUsage
     let nowSeconds: Int64
     var isDrain = false
 

@@ -62,7 +62,7 @@ extension ConsolidationPlanner {
         {
             add(.softRule, "its new nodes may be worse for its soft rules")
         }
-        if pod.requests.exact.memoryBytes == 0, facts.usage[pod.name] == nil {
+        if pod.requests.exact.memoryBytes == 0, facts.usage.pods[pod.name] == nil {
             add(.unknownUsage, "it requests no memory and has no metrics, so its target may run out of memory")
         }
         guard let node = entry.replicaNode else { return risks }

@@ -19,6 +19,9 @@ struct TrialMoves {
     private let workloads: [UInt64: [Workload]]
     /// By node: the CPU and memory that its pods use beyond their requests.
     private(set) var excess: [SIMD2<Double>]
+    let estimates: UsageEstimates
+    /// By node: what it really uses, without terminating pods. Zero if nothing is measured.
+    private(set) var used: [UsedAmounts]
 
     init(_ engine: borrowing SchedulerEngine, facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription)
     {
@@ -26,8 +29,12 @@ struct TrialMoves {
         self.successor = successor
         workloads = Workload.all(in: engine)
         excess = Array(repeating: .zero, count: engine.table.slotCount)
-        for (node, info) in engine.table.nodes.enumerated() {
-            for pod in info?.pods ?? [] { excess[node] += size(of: pod) - pod.description.requests.exact.cpuAndMemory }
+        estimates = UsageEstimates(facts.usage, engine.table)
+        used = excess
+        guard !facts.usage.isEmpty else { return }
+        for case (let node, let info?) in engine.table.nodes.enumerated() {
+            used[node] = estimates.overhead(of: info.description)
+            for pod in info.pods { countUsage(of: pod, on: node, 1) }
         }
     }
 
@@ -36,7 +43,7 @@ struct TrialMoves {
     /// The larger of a pod's request and its usage, for CPU and memory.
     func size(of pod: PodEntry) -> SIMD2<Double> {
         let requested: SIMD2<Double> = pod.description.requests.exact.cpuAndMemory
-        return facts.usage[pod.description.name].map { pointwiseMax(requested, $0.cpuAndMemory) } ?? requested
+        return facts.usage.pods[pod.description.name].map { pointwiseMax(requested, $0) } ?? requested
     }
 
     /// The node from which a pod was last lifted; nil for a waiting pod.
@@ -46,8 +53,12 @@ struct TrialMoves {
     private mutating func count(_ pod: PodEntry, _ sign: Int, _ table: borrowing NodeTable) {
         guard case .placed(let node) = pod.state else { return }
         for workload in workloads(of: pod) { workload.add(sign, on: node, table) }
-        guard !facts.usage.isEmpty else { return }
-        excess[node] += Double(sign) * (size(of: pod) - pod.description.requests.exact.cpuAndMemory)
+        if !facts.usage.isEmpty { countUsage(of: pod, on: node, Double(sign)) }
+    }
+
+    private mutating func countUsage(of pod: PodEntry, on node: Int, _ sign: Double) {
+        excess[node] += sign * (size(of: pod) - pod.description.requests.exact.cpuAndMemory)
+        if !pod.description.isTerminating { used[node] += sign * estimates.used(by: pod) }
     }
 
     /// Takes a pod from its node, and turns it into its replacement. It is in no queue afterwards.
@@ -106,11 +117,6 @@ struct TrialMoves {
         defer { steps = [] }
         return steps
     }
-}
-
-extension ResourceAmounts {
-    /// In the order of the rows of ``NodeTable``.
-    fileprivate var cpuAndMemory: SIMD2<Double> { SIMD2(Double(milliCPU), Double(memoryBytes)) }
 }
 
 extension PodRequests {

@@ -1,0 +1,35 @@
+import SchedulerEngine
+
+/// When the usage is read for a strategy, and whether it is fresh.
+struct UsageSampling {
+    enum State: Equatable, Sendable {
+        case fresh
+        /// Requests take its place.
+        case missing(reason: String)
+    }
+
+    private static let intervals: ClosedRange<Duration> = .seconds(5)...(.seconds(60))
+    /// Reading takes at most this fraction of the time, within these intervals.
+    private static let pauseFactor: Int = 20
+    /// The last sample is used for so long after it was read.
+    private static let ageMax: Duration = .seconds(120)
+
+    /// Nil before the first reading.
+    private(set) var state: State?
+    private(set) var nextAt: Duration = .zero
+    private var freshUntil: Duration = .zero
+
+    mutating func add(_ reading: UsageReading, to engine: inout SchedulerEngine, now: Duration) {
+        nextAt =
+            now + min(max(reading.duration * Self.pauseFactor, Self.intervals.lowerBound), Self.intervals.upperBound)
+        if !reading.sample.isEmpty {
+            state = .fresh
+            freshUntil = now + Self.ageMax
+        } else if now < freshUntil {
+            return
+        } else {
+            state = .missing(reason: reading.failure ?? "the cluster has no metrics; install metrics-server")
+        }
+        engine.record(reading.sample, now: now)
+    }
+}

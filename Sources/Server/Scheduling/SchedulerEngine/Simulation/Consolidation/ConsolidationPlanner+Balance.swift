@@ -1,0 +1,218 @@
+// Restoring the spread of pods, and relieving overloaded nodes.
+//
+// No move of any plan raises the moves that a ``SpreadGoal`` needs, or takes a node near the usage limit. So balancing ends,
+// and packing does not undo it.
+
+import ByteText
+
+extension ConsolidationPlanner {
+    /// A node that stays overloaded loses only pods that use this fraction of it.
+    private static let reliefMin: Double = 0.05
+    /// A pod that may be the result of a move is not moved for its usage within this time.
+    private static let restSeconds: Int64 = 3600
+
+    private enum Problem {
+        case skew(SpreadGoal, pods: [PodEntry])
+        case overload(node: Int)
+    }
+
+    mutating func balance() {
+        targets = engine.table.nodes.indices.filter { acceptsMoves($0) }
+        var findings: [(problem: Problem, imbalance: Imbalance)] = skews() + overloads()
+        var count: Int
+        // One repair can make room for another.
+        repeat {
+            count = plan.moves.count
+            for index in findings.indices {
+                findings[index].imbalance.obstacle =
+                    switch findings[index].problem {
+                    case .skew(let goal, let pods): spread(pods, goal)?.message
+                    case .overload(let node): relieve(node)?.message
+                    }
+            }
+        } while plan.moves.count > count
+        plan.imbalances = findings.map(\.imbalance)
+    }
+
+    // MARK: Spread
+
+    private mutating func skews() -> [(problem: Problem, imbalance: Imbalance)] {
+        var groups: [(goal: SpreadGoal, pods: [PodEntry])] = []
+        var indices: [SpreadGoal.Identity: Int] = [:]
+        for pod in nodesInUse.flatMap({ tenants(of: $0) }).sorted(by: { $0.number < $1.number }) {
+            for goal in spreadGoals.goals(of: pod.podClass, in: &engine) {
+                let index: Int = indices[goal.identity] ?? groups.count
+                indices[goal.identity] = index
+                if index == groups.count { groups.append((goal, [])) }
+                groups[index].pods.append(pod)
+            }
+        }
+        var found: [(problem: Problem, imbalance: Imbalance)] = []
+        // What pods ask for comes first.
+        for (goal, pods) in groups.filter({ $0.goal.reason != .zones }) + groups.filter({ $0.goal.reason == .zones }) {
+            let counts: [Int] = goal.counts(in: &engine).sorted(by: >)
+            guard goal.movesNeeded(counts) > 0, let most = counts.first, let least = counts.last else { continue }
+            let numbers: String =
+                counts.count <= 6 ? counts.map(String.init).joined(separator: "/") : "from \(least) to \(most) each"
+            let rule: String = goal.reason == .zones ? "" : ", and maxSkew is \(goal.identity.skewMax)"
+            let imbalance = Imbalance(
+                reason: goal.reason, subject: pods[0].description.workloadTitle,
+                message: "its pods are spread \(numbers) over \(goal.domainsName)\(rule)")
+            found.append((.skew(goal, pods: pods), imbalance))
+        }
+        return found
+    }
+
+    /// Returns why the pods stay skewed; nil if they do not.
+    private mutating func spread(_ pods: [PodEntry], _ goal: SpreadGoal) -> KeptNode.Cause? {
+        var failed: [UInt64: KeptNode.Cause] = [:]
+        while case let needed = goal.movesNeeded(goal.counts(in: &engine)), needed > 0 {
+            let sources: [(pod: PodEntry, node: Int)] = mostCrowdedFirst(pods, goal)
+            guard let (pod, node) = sources.first(where: { failed[$0.pod.number] == nil }) else {
+                return sources.first.flatMap { failed[$0.pod.number] } ?? .init(.skew, "no pod can leave")
+            }
+            failed[pod.number] = obstacle(toMoving: pod, from: node) ?? move(pod, from: node, for: goal, below: needed)
+            commit(balancing: goal.reason)
+        }
+        return nil
+    }
+
+    /// The pods whose domain has more than one pod above the least, by the pods in their domain and on their node.
+    private mutating func mostCrowdedFirst(_ pods: [PodEntry], _ goal: SpreadGoal) -> [(pod: PodEntry, node: Int)] {
+        let additions: SpreadGoal.Additions = goal.additions(in: &engine)
+        let least: Int = goal.counts(in: &engine).min() ?? 0
+        let counter: PodCounter = engine.counters.counter(goal.identity.pods, engine.table)
+        var keyed: [(domain: Int, own: Int32, load: Double, pod: PodEntry, node: Int)] = []
+        for pod in pods {
+            guard case .placed(let node) = pod.state, let count = additions.pods(around: node), count > least + 1 else {
+                continue
+            }
+            keyed.append((count, counter.count(on: node), share(trial.used[node], of: node).max(), pod, node))
+        }
+        return keyed.sorted {
+            ($0.domain, $0.own, $0.load, $1.pod.number) > ($1.domain, $1.own, $1.load, $0.pod.number)
+        }
+        .map { ($0.pod, $0.node) }
+    }
+
+    /// Moves a pod in the trial to the emptiest domain, so that its goal needs fewer moves than before.
+    private mutating func move(_ pod: PodEntry, from node: Int, for goal: SpreadGoal, below needed: Int) -> KeptNode
+        .Cause?
+    {
+        let start: Int = trial.steps.count
+        trial.lift(pod, in: &engine)
+        var additions: SpreadGoal.Additions = goal.additions(in: &engine)
+        let useful: [Int] = targets.filter {
+            additions.pods(around: $0) != nil && additions.movesNeeded(withPodOn: $0) < needed
+        }
+        var found: Candidates = candidates(for: pod, among: useful, except: [node])
+        // A target that is good for the pod's other goals spares further moves.
+        for other in [goal] + spreadGoals.goals(of: pod.podClass, in: &engine) {
+            let additions: SpreadGoal.Additions = other.additions(in: &engine)
+            let least: Int? = found.nodes.compactMap(additions.pods(around:)).min()
+            if let least { found.nodes.removeAll { additions.pods(around: $0) != least } }
+        }
+        return place(pod, among: found, undoingTo: start, or: "fits on no node that would even out its workload")
+    }
+
+    // MARK: Usage
+
+    /// The busiest first.
+    private func overloads() -> [(problem: Problem, imbalance: Imbalance)] {
+        let nodes: [Int] = engine.table.nodes.indices.filter { node in
+            overload(of: node) > 0
+                && engine.table.nodes[node].map { limits.options.nodes.accepts($0.description.labels) } == true
+        }
+        return nodes.sorted { (overload(of: $0), $1) > (overload(of: $1), $0) }.map { node in
+            let load: UsedAmounts = share(trial.used[node], of: node)
+            let percent: Int = Int(min(100 * load.max(), 1e6).rounded())
+            let imbalance = Imbalance(
+                reason: .usage, subject: "Node \(engine.nodeName(at: node) ?? "")",
+                message: "it uses \(percent) % of its \(load.x >= load.y ? "CPU" : "memory"), "
+                    + "and the limit is \(limits.options.usagePercentMax) %")
+            return (.overload(node: node), imbalance)
+        }
+    }
+
+    /// The sum of the fractions of CPU and memory above the limit.
+    private func overload(of node: Int, without pod: PodEntry? = nil) -> Double {
+        let used: UsedAmounts = trial.used[node] - (pod.map(trial.estimates.used) ?? .zero)
+        // Sums of floating-point numbers must not take a node that is exactly at the limit above it.
+        let limit: Double = Double(limits.options.usagePercentMax) / 100 + 1e-9
+        return pointwiseMax(share(used, of: node) - limit, .zero).sum()
+    }
+
+    /// Returns why the node stays overloaded; nil if it does not.
+    private mutating func relieve(_ node: Int) -> KeptNode.Cause? {
+        var failed: Set<UInt64> = []
+        var cause: KeptNode.Cause?
+        var worthwhile: Int = 0
+        while case let before = overload(of: node), before > 0 {
+            guard let pod = bestRelief(of: node, except: failed) else { break }
+            if let obstacle = obstacle(toMoving: pod, from: node) ?? rest(of: pod) ?? move(pod, off: node) {
+                failed.insert(pod.number)
+                cause = cause ?? obstacle
+            } else if before - overload(of: node) >= Self.reliefMin {
+                worthwhile = trial.steps.count
+            }
+        }
+        let isRelieved: Bool = overload(of: node) == 0
+        if !isRelieved { trial.undo(to: worthwhile, in: &engine) }
+        commit(balancing: .usage)
+        return isRelieved ? nil : cause ?? .init(.usage, "what is left does not belong to pods that can move")
+    }
+
+    /// The smallest pod that suffices, or else the one that helps most.
+    private func bestRelief(of node: Int, except failed: Set<UInt64>) -> PodEntry? {
+        let before: Double = overload(of: node)
+        let options: [(left: Double, size: Double, pod: PodEntry)] = tenants(of: node).filter {
+            !failed.contains($0.number)
+        }
+        .map { (overload(of: node, without: $0), share(trial.estimates.used(by: $0), of: node).sum(), $0) }
+        return options.filter { $0.left < before }
+            .min { ($0.left, $0.size, $0.pod.number) < ($1.left, $1.size, $1.pod.number) }?.pod
+    }
+
+    /// A surge marks its replacement. After an eviction, any young pod may be one.
+    private func rest(of entry: PodEntry) -> KeptNode.Cause? {
+        let pod: PodDescription = entry.description
+        guard pod.createdAtSeconds.addingSaturating(Self.restSeconds) > facts.nowSeconds else { return nil }
+        if pod.replaces != nil { return .init(.minAge, pod: pod.name, "was moved less than an hour ago") }
+        return facts.surges(pod) ? nil : .init(.minAge, pod: pod.name, "cannot surge, and is less than an hour old")
+    }
+
+    private mutating func move(_ pod: PodEntry, off node: Int) -> KeptNode.Cause? {
+        let start: Int = trial.steps.count
+        trial.lift(pod, in: &engine)
+        let found: Candidates = candidates(for: pod, among: targets, except: [node])
+        return place(pod, among: found, undoingTo: start, or: "fits on no other node")
+    }
+
+    // MARK: Both
+
+    private func obstacle(toMoving pod: PodEntry, from node: Int) -> KeptNode.Cause? {
+        if let cause = ownAnchor(ofNode: node) ?? anchors.causes(of: pod).first { return cause }
+        guard moveIndex[pod.number] == nil else {
+            return .init(.receivesPods, pod: pod.description.name, "moves already")
+        }
+        let name: String? = engine.nodeName(at: node)
+        let fromNode: Int = plan.moves.count { $0.from == name } + trial.steps.count
+        let isAllowed: Bool = trial.steps.count < evictionsLeft && fromNode < limits.evictionsPerNodeMax
+        return isAllowed ? nil : .init(.evictionLimit, "the limit on evictions is reached")
+    }
+
+    /// Places a lifted pod, if possible on a node that is in use. Otherwise puts it back, and returns why.
+    private mutating func place(_ pod: PodEntry, among found: Candidates, undoingTo start: Int, or text: String)
+        -> KeptNode.Cause?
+    {
+        for node in found.nodes { isPreferred[node] = engine.isInUse(node) }
+        var cause: KeptNode.Cause = found.cause ?? .init(.noRoom, pod: pod.description.name, text)
+        if let target = best(of: found.nodes, for: pod, by: .strategy) {
+            trial.place(pod, on: target, in: &engine)
+            if survivesNodeLoss() { return nil }
+            cause = .init(.nodeLoss, "after a move, the loss of a node would leave more pods pending")
+        }
+        trial.undo(to: start, in: &engine)
+        return cause
+    }
+}

@@ -1,0 +1,126 @@
+import CaseFiles
+import SchedulerEngine
+import SchedulerScript
+import SeededRandomness
+import Testing
+
+@Suite struct ABalancingPlan {
+    /// Twelve nodes in three zones, with workloads in random places. A moved pod keeps its name, and is young.
+    private struct Cluster {
+        var contents = ClusterContents()
+        /// Without noise.
+        private var usage: [PodName: UsedAmounts] = [:]
+        private var random: SeededRandom
+
+        init(seed: UInt64) {
+            random = SeededRandom(seed: seed)
+            contents.nowSeconds = 100_000
+            contents.nodes = (10..<22).map {
+                NodeDescription(
+                    name: "n\($0)",
+                    labels: [NodeDescription.hostnameLabel: "n\($0)", NodeDescription.zoneLabel: "z\($0 % 3)"],
+                    allocatable: ResourceAmounts(milliCPU: 8000, memoryBytes: 32 << 30, pods: 110))
+            }
+            for number in 0..<15 { addWorkload("w\(number)") }
+            contents.sortByName()
+        }
+
+        private mutating func addWorkload(_ name: String) {
+            var rules = InterPodRules()
+            let constraint = SpreadConstraint(
+                topologyKey: random.pick([NodeDescription.hostnameLabel, NodeDescription.zoneLabel]),
+                skewMax: random.pick([1, 2]), selector: LabelSelector([LabelRequirement("app", .in, [name])]))
+            switch random.below(4) {
+            case 0: rules.spread = [constraint]
+            case 1: rules.preferredSpread = [constraint]
+            default: break
+            }
+            let (replicas, milliCPU) = (2 + random.below(6), random.pick([50.0, 100, 300, 600, 1500]))
+            contents.owners[name] = OwnerDescription(replicas: replicas, canSurge: true)
+            let amounts = ResourceAmounts(milliCPU: 200, memoryBytes: 1 << 29)
+            for number in 0..<replicas {
+                var pod = PodDescription(
+                    name: PodName("default", "\(name)-\(number)"), uid: "\(name)-\(number)", labels: ["app": name],
+                    requests: PodRequests(containers: [ContainerRequests(amounts)]), owner: name, isReplica: true,
+                    interPodRules: rules)
+                pod.mobility.isReady = true
+                pod.mobility.ownerName = name
+                pod.nodeName = contents.nodes[min(random.below(12), random.below(12))].name
+                usage[pod.name] = UsedAmounts(milliCPU, 1e8)
+                contents.pods.append(pod)
+            }
+        }
+
+        /// Measures, plans, executes the plan, and lets five minutes pass.
+        mutating func run(balancing: Bool, noisePercent: Int = 0) -> ConsolidationPlan {
+            var sample = UsageSample()
+            for pod in contents.pods {
+                let factor = Double(100 - noisePercent + random.below(2 * noisePercent + 1)) / 100
+                sample.pods[pod.name] = usage[pod.name].map { $0 * factor }
+            }
+            contents.setUsage(sample)
+            var limits = ConsolidationLimits()
+            limits.options.balances = balancing
+            var simulation = PlacementSimulation(of: contents, strategy: BuiltInStrategy())
+            let plan = simulation.consolidate(limits).plan
+            for move in plan.moves {
+                guard let index = contents.pods.firstIndex(where: { $0.name == move.pod }) else { continue }
+                contents.pods[index].nodeName = move.to
+                contents.pods[index].replaces = "moved"
+                contents.pods[index].createdAtSeconds = contents.nowSeconds
+            }
+            contents.nowSeconds += 300
+            return plan
+        }
+    }
+
+    @Test(arguments: try Case.load("balance"))
+    func followsTheRules(_ example: Case) throws {
+        let answers = try Script.play(example.given)
+        #expect(answers == example.expected)
+    }
+
+    @Test func leavesNothingForASecondPlan() {
+        var moves = 0
+        for seed in Seeds.of(1...100) {
+            var cluster = Cluster(seed: seed)
+            let first = cluster.run(balancing: true)
+            moves += first.moves.count
+            let second = cluster.run(balancing: true)
+            #expect(second.moves == [], "seed \(seed)")
+            let repaired = first.imbalances.filter { $0.obstacle == nil }.map { [$0.reason.rawValue, $0.subject] }
+            #expect(
+                !second.imbalances.contains { repaired.contains([$0.reason.rawValue, $0.subject]) }, "seed \(seed)")
+        }
+        #expect(moves > 0)
+    }
+
+    /// Three hours, in which each pod's usage varies in both directions. Packing fills nodes up to ten points below the
+    /// limit, so it bears only the noise that stays within those.
+    @Test(arguments: [(false, 20), (true, 6)]) func movesNoPodBackUnderNoise(alsoPacking: Bool, percent: Int) {
+        var counts = [0, 0]
+        for seed in Seeds.of(1...30) {
+            var cluster = Cluster(seed: seed)
+            var left: [PodName: Set<String>] = [:]
+            for round in 0..<36 {
+                for move in cluster.run(balancing: !alsoPacking || round % 2 == 0, noisePercent: percent).moves {
+                    #expect(left[move.pod]?.contains(move.to) != true, "seed \(seed), round \(round): \(move)")
+                    left[move.pod, default: []].insert(move.from)
+                    counts[round < 18 ? 0 : 1] += 1
+                }
+            }
+        }
+        print("NOISE", alsoPacking, counts)
+        #expect(counts[1] * 20 < counts[0], "\(counts)")
+    }
+
+    @Test func andPackingComeToRestTogether() {
+        for seed in Seeds.of(1...100) {
+            var cluster = Cluster(seed: seed)
+            _ = cluster.run(balancing: true)
+            _ = cluster.run(balancing: false)
+            cluster.contents.nowSeconds += 7200
+            #expect(cluster.run(balancing: true).moves == [], "seed \(seed)")
+        }
+    }
+}
