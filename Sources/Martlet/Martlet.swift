@@ -44,7 +44,7 @@ struct Martlet: AsyncParsableCommand {
         subcommands: [
             Serve.self, SetupCommand.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self,
             SchedulerCommand.self,
-            DrainCommand.self, RebalanceCommand.self,
+            DrainCommand.self, RebalanceCommand.self, SettleCommand.self,
             MartletWire.validate, MartletWire.diff, DoctorCommand.self, MigrateCommand.self, VersionCommand.self,
             ReferenceCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,

@@ -241,3 +241,13 @@ def test_a_store_that_cannot_be_used_is_told(programs, tmp_path, flags, said):
                            *(flag.format(free=free) for flag in flags)],
                           capture_output=True, text=True, timeout=60)
     assert (done.returncode, done.stderr.strip()) == (75 if "gave no answer" in said else 64, said.format(free=free))
+
+
+def test_variables_give_a_client_faults(unstarted, monkeypatch):
+    monkeypatch.setenv("MARTLET_ENVTEST_FAULTS", "kubectl")
+    monkeypatch.setenv("MARTLET_ENVTEST_FAULT_SEED", "3")
+    unstarted.start_etcd()
+    unstarted.start_server()
+    maps = "".join(f"---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: m{number}}}}}\n" for number in range(40))
+    done = unstarted.kubectl.run("create", "--validate=false", "-f-", stdin=maps)
+    assert done.returncode == 1 and "created" in done.stdout and "Error from server" in done.stderr

@@ -61,5 +61,6 @@ def test_each_job_is_created_once_while_members_fail(run, tmp_path):
     run_trial(tmp_path, lambda *arguments: [tmp_path / "create_jobs", *map(str, arguments)])
 
 
-def test_the_documented_program_runs(run):
-    assert "1000 created" in run("martlet", "dev", "--", "go", "run", "./example")
+@pytest.mark.parametrize("flags", [[], ["--faults=kubernetes-admin"]], ids=["plain", "faults"])
+def test_the_documented_program_runs(run, flags):
+    assert "1000 created" in run("martlet", "dev", *flags, "--", "go", "run", "./example")

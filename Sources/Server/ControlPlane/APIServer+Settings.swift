@@ -74,7 +74,8 @@ extension APIServer {
                 backups: snapshots,
                 now: { time.now.seconds }),
             forwarding: forwarding,
-            audit: audit, advisor: advisor, flags: settings.flags, hasBuiltInObjects: { startup.hasBuiltInObjects })
+            audit: audit, faults: settings.faults, advisor: advisor, flags: settings.flags,
+            hasBuiltInObjects: { startup.hasBuiltInObjects })
     }
 }
 

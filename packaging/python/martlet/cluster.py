@@ -24,7 +24,7 @@ _WAITING_COMMAND = ["/bin/sh", "-c", 'printf "%s\\n" "$KUBECONFIG"; read -r _; e
 
 
 class ClusterError(Exception):
-    """A cluster did not start, exited early, or rejected manifests. The message has Martlet's output."""
+    """A cluster did not start or come to rest, exited early, or rejected manifests. The message has the reason."""
 
 
 class Cluster:
@@ -37,6 +37,8 @@ class Cluster:
         nodes: The number of simulated nodes.
         strict: Whether pods that a kubelet would not start stay pending.
         apply: Files and directories with manifests.
+        faults: Clients whose user name or User-Agent begins with this get API faults, which `log` lists.
+        fault_seed: Selects the faults.
         flags: Further flags of `martlet dev`, such as `["--node-cpu", "16"]`.
         timeout: Seconds that the start and the stop may take.
     """
@@ -45,11 +47,14 @@ class Cluster:
     kubeconfig: Path
 
     def __init__(self, *, nodes: int = 3, strict: bool = False, apply: FilePath | Iterable[FilePath] = (),
-                 flags: Iterable[str] = (), timeout: float = 120) -> None:
+                 faults: str | None = None, fault_seed: int | None = None, flags: Iterable[str] = (),
+                 timeout: float = 120) -> None:
         if isinstance(flags, str):
             raise TypeError(f"flags takes a list of arguments, such as {flags.split()!r}")
         words = [f"--simulated-nodes={nodes}", *(["--simulated-strict"] if strict else []), *flags]
         words += [f"--apply={os.path.abspath(path)}" for path in as_paths(apply)]
+        words += [f"--{name}={value}" for name, value in (("faults", faults), ("fault-seed", fault_seed))
+                  if value is not None]
         self._timeout = timeout
         self._clients: list[Client] = []
         self._log: IO[bytes] = tempfile.TemporaryFile("a+b")
@@ -91,6 +96,20 @@ class Cluster:
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
         if done.returncode:
             raise ClusterError(done.stderr.strip())
+
+    def settle(self, *, namespace: str | None = None, seconds: float = 3, timeout: float = 60) -> None:
+        """Waits until no object has changed for `seconds`, as `martlet settle` does.
+
+        Raises:
+            ClusterError: The cluster is not at rest within `timeout` seconds. The message says what keeps changing.
+        """
+        __tracebackhide__ = True
+        words = ["settle", "--kubeconfig", str(self.kubeconfig), f"--for={seconds:g}s", f"--timeout={timeout:g}s"]
+        words += ["--namespace", namespace] if namespace else []
+        done = subprocess.run([BINARY, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              errors="replace")
+        if done.returncode:
+            raise ClusterError(done.stdout.strip() or done.stderr.strip())
 
     def bulk(self) -> Client:
         """Returns an administrator's client of the bulk service, which is closed with the cluster."""

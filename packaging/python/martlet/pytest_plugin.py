@@ -47,7 +47,8 @@ def _isolate(config: pytest.Config) -> Isolation:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
-        "markers", "martlet(nodes=3, strict=False, apply=[], flags=[]): settings of the test's Martlet cluster")
+        "markers", "martlet(nodes=3, strict=False, apply=[], faults=None, fault_seed=None, flags=[]): "
+        "settings of the test's Martlet cluster")
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

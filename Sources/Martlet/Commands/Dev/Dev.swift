@@ -21,6 +21,10 @@ struct Dev: AsyncParsableCommand, ServingCommand {
                 martlet dev --simulated-strict --apply deploy/ -- \\
                     kubectl rollout status deployment/web --timeout 30s
 
+            --faults tests how a controller copes with an API server that fails:
+
+                martlet dev --faults my-operator --fault-seed 7 -- make e2e
+
             --from starts a twin of any cluster, to rehearse a change:
 
                 martlet dev --from ~/.kube/config -- \\
@@ -45,6 +49,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     var mergeKubeconfig = false
     @OptionGroup var source: TwinSource
     @OptionGroup var manifests: InitialManifests
+    @OptionGroup var faults: FaultFlags
     @OptionGroup var flags: ServerFlags
     @Argument(parsing: .postTerminator, help: "Command to run, with its arguments, after --.")
     var command: [String] = []
@@ -131,6 +136,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         }
         var settings = try Settings(serve)
         settings.log.isQuiet = true
+        settings.faults = try faults.injected()
         settings.simulatesWithoutNodes = source.from.isEmpty
         return settings
     }

@@ -1,3 +1,4 @@
+import API
 import ArgumentParser
 import ByteText
 import ControlPlane
@@ -17,7 +18,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             Runs only the API server of martlet serve, on a cluster's etcd. Under envtest, it uses the data \
             directory of the etcd binary in the same directory. With MARTLET_ENVTEST_CONTROLLERS, it also runs \
             controllers: a list such as garbagecollector,namespace, or all, which adds the scheduler and three \
-            simulated nodes.
+            simulated nodes. MARTLET_ENVTEST_FAULTS and MARTLET_ENVTEST_FAULT_SEED are like the flags of martlet dev.
 
             With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given \
             CAs, and creates no CA and no admin.kubeconfig.
@@ -39,6 +40,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
     mutating func run() async throws {
         var serve = try Serve.parse([])
         var directory: WorkingDirectory?
+        let faults: InjectedFaults?
         defer { directory?.removeIfTemporary() }
         do {
             guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not supported") }
@@ -48,6 +50,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             serve.listen = "\(host.contains(":") ? "[\(host)]" : host):\(securePort)"
             serve.flags = flags
             try controllers(isUnderEnvtest: location != nil).apply(to: &serve)
+            faults = try FaultFlags.fromEnvironment(isUnderEnvtest: location != nil)
             let certificate = certDir + "/apiserver.crt"
             if flags.serving.tlsCertFile == nil, flags.serving.tlsPrivateKeyFile == nil, Files.exists(certificate) {
                 (serve.flags.serving.tlsCertFile, serve.flags.serving.tlsPrivateKeyFile) = (
@@ -76,6 +79,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             // The addresses of a test's Nodes are made up.
             settings.readsKubeletMetrics = false
             settings.alwaysChecksFlowSchemas = true
+            settings.faults = faults
         }
     }
 

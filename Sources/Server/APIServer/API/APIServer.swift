@@ -19,6 +19,8 @@ public final class APIServer: Sendable {
     let forwarding: ForwardingSettings
     /// Nil if requests are not logged.
     let audit: AuditLog?
+    /// Only in test clusters.
+    let faults: InjectedFaults?
     let isStopping = Latch()
     let hasBuiltInObjects: @Sendable () -> Bool
     let healthStatistics = HealthStatistics()
@@ -36,13 +38,15 @@ public final class APIServer: Sendable {
         metrics: Metrics, limits: RequestLimits = RequestLimits(), longRequests: LongRequests = LongRequests(),
         connectionsMax: Int = 20_000,
         operatorPaths: (any OperatorPaths)? = nil, forwarding: ForwardingSettings = ForwardingSettings(),
-        audit: AuditLog? = nil, advisor: (any SchedulingAdvisor)? = nil, flags: [String: String] = [:],
+        audit: AuditLog? = nil, faults: InjectedFaults? = nil, advisor: (any SchedulingAdvisor)? = nil,
+        flags: [String: String] = [:],
         hasBuiltInObjects: @escaping @Sendable () -> Bool = { true }
     ) {
         self.advisor = advisor
         self.flags = flags
         self.hasBuiltInObjects = hasBuiltInObjects
         self.audit = audit
+        self.faults = faults
         self.forwarding = forwarding
         self.operatorPaths = operatorPaths
         self.authenticator = authenticator

@@ -1,3 +1,4 @@
+import API
 import AuditBackends
 import Authentication
 import Authorization
@@ -54,6 +55,8 @@ package struct Settings: Sendable {
     package var simulatedNodes = 0
     /// Whether a single server simulates the Nodes that clients create, although it starts with none.
     package var simulatesWithoutNodes = false
+    /// No flag of a server sets this.
+    package var faults: InjectedFaults?
     /// Whether a server with controllers connects to the nodes' addresses for their resource usage.
     package var readsKubeletMetrics = true
     package var nodeTemplate = NodeTemplate()

@@ -34,9 +34,12 @@ extension APIServer {
                 case .other(let respond): return try await respond(&request)
                 case .operation(var operation, let handler, let encode):
                     let record: AuditRecord? = request.attach(to: &operation)
+                    let fault: InjectedFaults.Effect? = try faults?.inject(into: &operation, of: request)  // 429, 5xx
                     return try await onSuitableThread(operation, isCrowded: request.isCrowded) {
                         [self] (operation) async throws(APIError) in
-                        try await encode(execute(operation, by: handler, record), operation)  // 4xx, 5xx
+                        let outcome: Outcome = try await execute(operation, by: handler, record)  // 4xx, 5xx
+                        try fault?.apply(to: outcome)
+                        return try await encode(outcome, operation)
                     }
                 }
             }

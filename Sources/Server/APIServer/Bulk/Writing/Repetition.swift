@@ -58,7 +58,10 @@ struct Repetition: Sendable {
     ///   - mayWait: Whether there is time for another attempt. Is only called after an interruption.
     mutating func verdict(after error: APIError?, mayWait: () -> Bool) -> Verdict {
         guard let error else { return .asResponded }
-        guard error.isStoreInterruption else { return verdict(afterRejection: error) }
+        // Only another attempt can tell what an earlier one has done.
+        guard error.isStoreInterruption || mayHaveTakenEffect && error.trigger == .flowControl else {
+            return verdict(afterRejection: error)
+        }
         if !isDryRun, error.trigger == .storeOutcomeUnknown || hasSeveralWrites { mayHaveTakenEffect = true }
         if mayHaveTakenEffect, repeatability == .never { return .unknown(.unknownOutcome(error)) }
         if mayWait() {

@@ -50,7 +50,10 @@ public struct RESTClient<Transport: RESTTransport>: APIClient {
     }
 
     public func delete(_ address: ResourceAddress, _ options: DeleteOptions) async throws(APIError) -> Message {
-        try await object("DELETE", address, Query(), .object(MetaV1.DeleteOptions(options).tree))
+        // The body decides, but the query tells that the request may be repeated.
+        try await object(
+            "DELETE", address, Query(WriteOptions(isDryRun: options.isDryRun)),
+            .object(MetaV1.DeleteOptions(options).tree))
     }
 
     public func deleteCollection(
@@ -119,7 +122,7 @@ public struct RESTClient<Transport: RESTTransport>: APIClient {
         }
         // For an eviction, 429 is the verdict of a disruption budget, and the caller decides whether to wait.
         let response: RESTResponse =
-            address.subresource == "eviction" ? try await transport.send(request) : try await response(to: request)
+            try await response(to: request, returnsVerdicts: address.subresource == "eviction")
         if mediaType == .protobuf,
             response.status == 406 || response.status == 415 && request.contentType == mediaType.rawValue
         {
