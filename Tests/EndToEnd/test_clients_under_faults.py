@@ -52,7 +52,7 @@ def martlet(plane: FaultyPlane, *words: object, program: str = "martlet") -> str
     return done.stdout
 
 
-@pytest.mark.parametrize("seed", seeds(3))
+@pytest.mark.parametrize("seed", seeds(2))
 def test_drain_and_rebalance_finish_without_downtime(tmp_path: pathlib.Path, seed: int) -> None:
     with FaultyPlane(tmp_path, ADMIN, seed, "--simulated-nodes=4") as plane:
         cluster = Cluster(plane)

@@ -92,7 +92,7 @@ def test_the_fixtures_and_the_bulk_client(user):
 
 
 def test_the_documented_examples_pass(user):
-    names = ("docs/python.md", "docs/bulk.md", "packaging/python/README.md")
+    names = ("docs/python.md", "docs/operators.md", "docs/bulk.md", "packaging/python/README.md")
     pages = "".join((ROOT / name).read_text() for name in names)
     examples = re.findall(r"```python\n(.*?)```", pages, re.DOTALL)
     assert len(examples) >= 4

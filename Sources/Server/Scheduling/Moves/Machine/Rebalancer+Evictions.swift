@@ -25,6 +25,7 @@ extension Rebalancer {
             return .evicted
         } catch {
             guard error.isRejection else {
+                if await evictsAgain(move, after: error) { return .evicted }
                 cluster.warn("it is not known whether pod \(move.pod) was evicted: \(error.message)")
                 return .unknown
             }
@@ -35,6 +36,19 @@ extension Rebalancer {
             await release(turn)
             return .rejected(error)
         }
+    }
+
+    /// An eviction names the pod's UID, so it is safe to repeat. A rejection then says nothing about the first attempt.
+    private func evictsAgain(_ move: PodMove, after first: APIError) async -> Bool {
+        var last: APIError = first
+        // Timeouts have taken long enough.
+        for _ in 0..<2 where [500, 502, 503].contains(last.code) {
+            do throws(APIError) {
+                try await cluster.evict(move, isDryRun: false)
+                return true
+            } catch { last = error }
+        }
+        return false
     }
 
     private func release(_ turn: EvictionTurn?) async {
