@@ -22,8 +22,12 @@ class FaultyPlane(ControlPlane):
                 hand_over(self.folder, self.options["user"])
             self.process = subprocess.Popen(
                 [BIN / "martlet", "dev", "--token-auth-file", self.tokens, *self.flags],
-                stdout=subprocess.PIPE, stderr=errors, text=True,
-                env={**os.environ, **self.environment, "TMPDIR": str(self.folder)}, **self.options)
+                stdout=subprocess.PIPE,
+                stderr=errors,
+                text=True,
+                env={**os.environ, **self.environment, "TMPDIR": str(self.folder)},
+                **self.options,
+            )
 
     def __enter__(self) -> "FaultyPlane":
         self.start()

@@ -48,7 +48,9 @@ class Operator:
     def send(self, method: str, path: str, body: Object | None = None, accepted: int = 200) -> tuple[int, Object]:
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         with contextlib.closing(connect(self.plane)) as connection:
-            connection.request(method, f"{self.path}/{path}", body and json.dumps(body), self.headers | {"Content-Type": kind})
+            connection.request(
+                method, f"{self.path}/{path}", body and json.dumps(body), self.headers | {"Content-Type": kind}
+            )
             response = connection.getresponse()
             if response.status >= 300 and response.status != accepted:
                 raise RequestError(response.status)
@@ -124,7 +126,9 @@ class Creator(Operator):
     created: frozenset[str] = frozenset()
 
     def reconcile(self, parents: dict[str, Object], children: dict[str, Object]) -> None:
-        for name in parents.keys() - self.created - {child["metadata"]["labels"]["test"] for child in children.values()}:
+        for name in (
+            parents.keys() - self.created - {child["metadata"]["labels"]["test"] for child in children.values()}
+        ):
             naming = {"name": name} if self.is_correct else {"generateName": f"{name}-"}
             self.send("POST", "secrets", {"metadata": {**naming, "labels": {"test": name}}}, accepted=409)
             self.created |= {name}

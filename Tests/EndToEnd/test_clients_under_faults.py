@@ -46,8 +46,12 @@ with Client(sys.argv[1]) as client:
 
 
 def martlet(plane: FaultyPlane, *words: object, program: str = "martlet") -> str:
-    done = subprocess.run([BIN / program, *map(str, words), "--kubeconfig", plane.kubeconfig], capture_output=True,
-                          text=True, timeout=2 * PATIENCE_SECONDS)
+    done = subprocess.run(
+        [BIN / program, *map(str, words), "--kubeconfig", plane.kubeconfig],
+        capture_output=True,
+        text=True,
+        timeout=2 * PATIENCE_SECONDS,
+    )
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -77,24 +81,45 @@ def test_drain_and_rebalance_finish_without_downtime(tmp_path: pathlib.Path, see
 @pytest.mark.parametrize("flags", [[], ["--apply"], ["--atomic"]], ids=["create", "apply", "atomic"])
 def test_submit_creates_each_object_once(tmp_path: pathlib.Path, seed: int, flags: list[str]) -> None:
     count = 5 if "--atomic" in flags else 100
-    objects = [{"apiVersion": "v1", "kind": "ConfigMap", "data": {"number": str(number)},
-                "metadata": {"name": f"m{number}"} if number % 2 or flags else {"generateName": "m-"}}
-               for number in range(count)]
+    objects = [
+        {
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "data": {"number": str(number)},
+            "metadata": {"name": f"m{number}"} if number % 2 or flags else {"generateName": "m-"},
+        }
+        for number in range(count)
+    ]
     with FaultyPlane(tmp_path, ADMIN, seed, "--simulated-nodes=0", *API_ONLY) as plane:
         (tmp_path / "maps.json").write_text("\n".join(map(json.dumps, objects)))
         martlet(plane, "submit", "-f", tmp_path / "maps.json", *flags, program="martlet-wire")
         stored = json.loads(plane.curl("/api/v1/namespaces/default/configmaps")[1])["items"]
         assert sorted(int(one["data"]["number"]) for one in stored) == list(range(count))
+        assert martlet(plane, "export", "configmaps", program="martlet-wire").count("number:") == count
 
 
 @pytest.mark.parametrize("seed", seeds(1))
 def test_the_python_client_writes_and_follows(tmp_path: pathlib.Path, seed: int) -> None:
     package = shutil.copytree(ROOT / "packaging/python", tmp_path / "python")
-    subprocess.run([sys.executable, "-m", "grpc_tools.protoc", "-I", ROOT / "proto", f"--python_out={package}",
-                    "martlet/bulk/v1/bulk.proto"], check=True)
+    subprocess.run(
+        [
+            sys.executable,
+            "-m",
+            "grpc_tools.protoc",
+            "-I",
+            ROOT / "proto",
+            f"--python_out={package}",
+            "martlet/bulk/v1/bulk.proto",
+        ],
+        check=True,
+    )
     with FaultyPlane(tmp_path / "plane", ADMIN, seed, "--simulated-nodes=0", *API_ONLY) as plane:
-        subprocess.run([sys.executable, "-c", FOLLOWER, plane.kubeconfig], env={"PYTHONPATH": package}, check=True,
-                       timeout=PATIENCE_SECONDS)
+        subprocess.run(
+            [sys.executable, "-c", FOLLOWER, plane.kubeconfig],
+            env={"PYTHONPATH": package},
+            check=True,
+            timeout=PATIENCE_SECONDS,
+        )
         assert any("watch" in fault for fault in plane.faults)
 
 
@@ -104,8 +129,12 @@ def components(plane: FaultyPlane, maker: str) -> Iterator[None]:
         running = []
         for name in (CONTROLLERS, SCHEDULER):
             program = [KUBERNETES / name] if maker == "kubernetes" else [BIN / "martlet", name]
-            flags = [f"--kubeconfig={plane.kubeconfig}", "--secure-port=0", "--leader-elect-lease-duration=60s",
-                     "--leader-elect-renew-deadline=50s"]
+            flags = [
+                f"--kubeconfig={plane.kubeconfig}",
+                "--secure-port=0",
+                "--leader-elect-lease-duration=60s",
+                "--leader-elect-renew-deadline=50s",
+            ]
             if name == CONTROLLERS:
                 flags.append(f"--flex-volume-plugin-dir={plane.folder}/volumes")
             running.append(Process([*program, *flags], plane.folder / f"{name}.txt"))
@@ -128,22 +157,42 @@ def test_separate_controllers_and_schedulers_converge(tmp_path: pathlib.Path, ma
             return found
 
         def endpoints() -> int:
-            slices = cluster.must("GET", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=app")
+            slices = cluster.must(
+                "GET", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=app"
+            )
             return len({end["targetRef"]["name"] for one in slices["items"] for end in one.get("endpoints") or []})
 
         cluster.create("web", "10m", replicas=6, kind="deployments")
         cluster.create("db", "10m", replicas=3, kind="statefulsets")
         cluster.create("agent", "10m", kind="daemonsets")
-        cluster.must("POST", "/api/v1/namespaces/default/services", {
-            "metadata": {"name": "web", "labels": {"app": "web"}}, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}})
-        template = {"metadata": {"labels": {"app": "task"}},
-                    "spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "task"}]}}
-        cluster.must("POST", JOBS, {"metadata": {"name": "task"}, "spec": {
-            "completionMode": "Indexed", "completions": 6, "parallelism": 3, "template": template}})
+        cluster.must(
+            "POST",
+            "/api/v1/namespaces/default/services",
+            {
+                "metadata": {"name": "web", "labels": {"app": "web"}},
+                "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]},
+            },
+        )
+        template = {
+            "metadata": {"labels": {"app": "task"}},
+            "spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "task"}]},
+        }
+        cluster.must(
+            "POST",
+            JOBS,
+            {
+                "metadata": {"name": "task"},
+                "spec": {"completionMode": "Indexed", "completions": 6, "parallelism": 3, "template": template},
+            },
+        )
         eventually(lambda: running() == {"web": ["main"] * 6, "db": ["main"] * 3, "agent": ["main"] * 3})
 
         containers = [{"name": "main", "image": "new"}]
-        cluster.must("PATCH", f"{APPS}/deployments/web", {"spec": {"replicas": 4, "template": {"spec": {"containers": containers}}}})
+        cluster.must(
+            "PATCH",
+            f"{APPS}/deployments/web",
+            {"spec": {"replicas": 4, "template": {"spec": {"containers": containers}}}},
+        )
         cluster.must("DELETE", f"{APPS}/daemonsets/agent")
         cluster.must("PATCH", f"{APPS}/statefulsets/db", {"spec": {"replicas": 2}})
         eventually(lambda: running() == {"web": ["new"] * 4, "db": ["main"] * 2} and endpoints() == 4)

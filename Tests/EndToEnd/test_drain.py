@@ -324,7 +324,7 @@ def test_balancing_spreads_replicas_over_zones_again(site: Site) -> None:
     eventually(lambda: sum(map(is_ready, site.pods())) == 6)
     site.kubectl("rollout", "status", "deployment/web")
     assert counts() == [3, 3, 0]
-    assert "The cluster is balanced." in site.martlet("rebalance", "--balance").stdout
+    assert "No imbalance was found" in site.martlet("rebalance", "--balance").stdout
     site.kubectl("uncordon", "-l", f"{zone}=zone-3")
     site.await_nodes(NODES)
     assert "3/3/0 over zones" in site.martlet("scheduler", "advise").stdout
@@ -334,4 +334,4 @@ def test_balancing_spreads_replicas_over_zones_again(site: Site) -> None:
         done = site.martlet("rebalance", "--balance", "--yes", "--probation=0s")
     assert done.returncode == 0 and "repairs 1 of 1 imbalance" in done.stdout, done.stdout + done.stderr
     assert counts() == [2, 2, 2] and len(before & {pod["metadata"]["name"] for pod in site.pods()}) == 4
-    assert "The cluster is balanced." in site.martlet("rebalance", "--balance").stdout
+    assert "No imbalance was found" in site.martlet("rebalance", "--balance").stdout

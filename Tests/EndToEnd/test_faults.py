@@ -24,7 +24,9 @@ def faulty(folder: pathlib.Path, seed: int) -> FaultyPlane:
 
 
 def create(plane: FaultyPlane, path: str, name: str) -> None:
-    status, response = ask(connect(plane), "POST", f"/api/v1/{path}", {"metadata": {"name": name, "labels": {"test": name}}})
+    status, response = ask(
+        connect(plane), "POST", f"/api/v1/{path}", {"metadata": {"name": name, "labels": {"test": name}}}
+    )
     assert status == 201, response
 
 
@@ -33,7 +35,9 @@ def items(plane: FaultyPlane, path: str) -> list[dict]:
 
 
 def children(plane: FaultyPlane, namespace: str) -> list[str]:
-    return sorted((item["metadata"]["labels"]["test"] for item in items(plane, f"{namespace}/secrets")), key=NAMES.index)
+    return sorted(
+        (item["metadata"]["labels"]["test"] for item in items(plane, f"{namespace}/secrets")), key=NAMES.index
+    )
 
 
 def settle(plane: FaultyPlane, *words: str) -> dict:
@@ -59,7 +63,9 @@ def test_a_seed_selects_the_faults_and_each_is_logged(tmp_path: pathlib.Path) ->
             client, found = Operator(plane, "default", is_correct=True), []
             for number in range(100):
                 try:
-                    found.append(client.send("POST", "secrets", {"metadata": {"name": f"s{number}", "labels": {"test": "a"}}})[0])
+                    found.append(
+                        client.send("POST", "secrets", {"metadata": {"name": f"s{number}", "labels": {"test": "a"}}})[0]
+                    )
                 except RequestError as error:
                     found.append(error.args[0])
                 # Other clients get no faults, and change nothing for this one.
@@ -73,15 +79,26 @@ def test_a_seed_selects_the_faults_and_each_is_logged(tmp_path: pathlib.Path) ->
     first = statuses("a", 1)
     assert first == statuses("b", 1) != statuses("c", 2)
     assert {201, 429, 500, 504} <= set(first) <= {201, 429, 500, 503, 504}
-    assert all(201 in first[start:start + 3] for start in range(98))
+    assert all(201 in first[start : start + 3] for start in range(98))
 
 
-@pytest.mark.parametrize(("words", "message"), [
-    (["serve", "--faults=a"], "--faults"), (["dev", "--fault-seed=1"], "needs --faults"),
-    (["dev", "--faults", ""], "needs the start of a user name"), (["dev", "--faults=a", "--fault-seed=x"], "takes a number")])
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        (["serve", "--faults=a"], "--faults"),
+        (["dev", "--fault-seed=1"], "needs --faults"),
+        (["dev", "--faults", ""], "needs the start of a user name"),
+        (["dev", "--faults=a", "--fault-seed=x"], "takes a number"),
+    ],
+)
 def test_wrong_flags_are_rejected(words: list[str], message: str, tmp_path: pathlib.Path) -> None:
     done = subprocess.run([BIN / "martlet", *words], cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode != 0 and message in done.stderr
+
+
+def test_a_prefix_that_matches_no_client_gets_a_warning() -> None:
+    done = subprocess.run([BIN / "martlet", "dev", "--faults=a,b", "--", "true"], capture_output=True, text=True)
+    assert done.returncode == 0 and "--faults has matched the user name or User-Agent of no client" in done.stderr
 
 
 def test_a_timestamp_and_a_fight_are_found(tmp_path: pathlib.Path) -> None:
@@ -126,8 +143,10 @@ def test_the_corrected_operators_pass(tmp_path: pathlib.Path) -> None:
             for namespace in ("create", "collect", "write"):
                 create(plane, "namespaces", namespace)
             for operator in (
-                Creator(plane, "create", is_correct=True), Collector(plane, "collect", is_correct=True),
-                Stamper(plane, "write", is_correct=True), Fighter(plane, "write", is_correct=True, name="operator-a"),
+                Creator(plane, "create", is_correct=True),
+                Collector(plane, "collect", is_correct=True),
+                Stamper(plane, "write", is_correct=True),
+                Fighter(plane, "write", is_correct=True, name="operator-a"),
                 Fighter(plane, "write", is_correct=True, name="operator-b"),
             ):
                 stack.enter_context(operator)
@@ -137,12 +156,16 @@ def test_the_corrected_operators_pass(tmp_path: pathlib.Path) -> None:
                 create(plane, "namespaces/create/configmaps", name)
             add_families(plane, "collect")
             eventually(lambda: len(items(plane, "write/configmaps")[0].get("data", {})) == 3)
-            eventually(lambda: len(items(plane, "create/secrets")) >= len(NAMES) >= len(items(plane, "collect/secrets")))
+            eventually(
+                lambda: len(items(plane, "create/secrets")) >= len(NAMES) >= len(items(plane, "collect/secrets"))
+            )
             assert settle(plane)["atRest"], seed
             assert children(plane, "create") == children(plane, "collect") == NAMES, seed
             return plane.faults
 
     with ThreadPoolExecutor(5) as pool:
         faults = [fault for some in pool.map(run, seeds(20)) for fault in some]
-    kinds = collections.Counter(word for fault in faults for word in ("refused", "executed", "expires", "late") if word in fault)
+    kinds = collections.Counter(
+        word for fault in faults for word in ("refused", "executed", "expires", "late") if word in fault
+    )
     assert len(kinds) == 4, kinds

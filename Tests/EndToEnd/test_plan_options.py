@@ -64,16 +64,18 @@ def advise(plugins, *flags, stdin=""):
     ],
 )
 def test_advise_and_a_simulation_make_the_same_plan(plane, plugins, flag, options, freed):
-    done = advise(plugins, "--kubeconfig", plane.kubeconfig, "--json", "--allow=EmptyDir", flag)
+    done = advise(plugins, "--kubeconfig", plane.kubeconfig, "--json", "--allow=EmptyDir", "--max-usage-percent=100", flag)
     plan = json.loads(done.stdout)["strategies"][0]["plan"]
     assert len(plan.get("freedNodes", [])) == freed
-    body = {"spec": {"consolidate": {"options": {"allow": ["EmptyDir"], **options}}}}
+    body = {"spec": {"consolidate": {"options": {"allow": ["EmptyDir"], "maxUsagePercent": 100, **options}}}}
     eventually(lambda: send(plane, "POST", SIMULATIONS, body)[1]["status"].get("moves") == plan.get("moves"))
 
 
 def test_the_policy_plans_with_options_and_usage(plane):
     body = {"spec": {"rebalance": {"mode": "Plan", "options": {"allow": ["EmptyDir"]}}}}
     assert send(plane, "PATCH", POLICY, body)[0] == 200
+    eventually(lambda: {node["reason"] for node in plane.get(POLICY)["status"]["rebalance"]["keptNodes"]} == {"Usage"})
+    assert send(plane, "PATCH", POLICY, {"spec": {"rebalance": {"options": {"maxUsagePercent": 100}}}})[0] == 200
     status = eventually(lambda: (one := plane.get(POLICY)["status"]["rebalance"])["nodesToFree"] == 2 and one)
     assert [risk["reason"] for risk in status["risks"]] == ["DataLoss", "DataLoss"]
     assert status["nodeLoss"]["survives"]
@@ -83,6 +85,7 @@ def test_the_policy_plans_with_options_and_usage(plane):
     ("flag", "field", "value"),
     [
         ("--headroom-percent=100", "headroomPercent", 100),
+        ("--max-usage-percent=19", "maxUsagePercent", 19),
         ("--min-age=-1h", "minAge", "-1h"),
         ("--allow=Everything", "allow", ["Everything"]),
         ("--pod-selector=a near b", "podSelector", {"matchExpressions": [{"key": "a", "operator": "Near"}]}),
@@ -98,7 +101,7 @@ def test_an_invalid_option_is_named(plane, plugins, flag, field, value):
 
 def test_advice_for_a_dump_begins_with_its_gaps_and_has_remedies(plane, plugins):
     kinds = "nodes,pods,deploy,rs,pods.metrics.k8s.io"
-    text = advise(plugins, "--from=-", stdin=Kubectl(plane)("get", kinds, "-o", "json")).stdout
+    text = advise(plugins, "--from=-", "--max-usage-percent=100", stdin=Kubectl(plane)("get", kinds, "-o", "json")).stdout
     assert text.startswith("The input may be partial\n  All pods are in the namespace default.")
     assert "No node can be freed today.\nWith the remedies below, 2 of 4 nodes could be freed." in text
     assert "default/a\n    On 1 node, a pod has local data in emptyDir tmp. The remedy frees 1 node." in text

@@ -16,7 +16,8 @@ from waiting import eventually
 
 @pytest.fixture
 def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
-    plane = ControlPlane(tmp_path, "--simulated-nodes", "4", "--plugin-dir", install_strategies(tmp_path / "plugins"))
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "4", "--node-zones", "1",
+                         "--plugin-dir", install_strategies(tmp_path / "plugins"))
     cluster = Cluster(plane.start())
     cluster.await_nodes(4)
     yield cluster

@@ -21,9 +21,19 @@ CORE = "/api/v1/namespaces/default"
 GROUP = "/apis/example.com/v1/namespaces/default"
 DEFINITION = {
     "metadata": {"name": "ponds.example.com"},
-    "spec": {"group": "example.com", "scope": "Namespaced", "names": {"plural": "ponds", "kind": "Pond"}, "versions": [
-        {"name": "v1", "served": True, "storage": True,
-         "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]},
+    "spec": {
+        "group": "example.com",
+        "scope": "Namespaced",
+        "names": {"plural": "ponds", "kind": "Pond"},
+        "versions": [
+            {
+                "name": "v1",
+                "served": True,
+                "storage": True,
+                "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}},
+            }
+        ],
+    },
 }
 #: Long enough for a busy machine to list everything, and to send the next write.
 RESTLESS = ("--for=5s", "--timeout=12s")
@@ -72,16 +82,28 @@ def repeating(write: Callable[[int], object]) -> Iterator[None]:
 
 def test_it_names_what_keeps_changing_and_no_value_of_a_secret(site: Site) -> None:
     site.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", DEFINITION)
-    eventually(lambda: site.must("POST", f"{GROUP}/ponds", {"apiVersion": "example.com/v1", "kind": "Pond", "metadata": {"name": "a"},
-                                                            "depth": 1}))
+    eventually(
+        lambda: site.must(
+            "POST",
+            f"{GROUP}/ponds",
+            {"apiVersion": "example.com/v1", "kind": "Pond", "metadata": {"name": "a"}, "status": {"conditions": []}},
+        )
+    )
     site.must("POST", f"{CORE}/secrets", {"metadata": {"name": "key"}})
 
     def write(number: int) -> None:
         conditions = [{"type": "Ready", "status": str(number % 2 == 0)}, {"type": "Full", "status": "False"}]
         site.must("PATCH", f"{GROUP}/ponds/a?fieldManager=writer-{number % 2}", {"status": {"conditions": conditions}})
-        site.must("PATCH", f"{CORE}/secrets/key", {"metadata": {"annotations": {"copy": f"sesame{number}"}},
-                                                   "stringData": {"password": f"sesame{number}"}})
-        made = site.must("POST", f"{CORE}/configmaps?fieldManager=maker", {"metadata": {"generateName": "again-"}, "data": {"a": "b"}})
+        site.must(
+            "PATCH",
+            f"{CORE}/secrets/key",
+            {"metadata": {"annotations": {"copy": f"sesame{number}"}}, "stringData": {"password": f"sesame{number}"}},
+        )
+        made = site.must(
+            "POST",
+            f"{CORE}/configmaps?fieldManager=maker",
+            {"metadata": {"generateName": "again-"}, "data": {"a": "b"}},
+        )
         site.must("DELETE", f"{CORE}/configmaps/{made['metadata']['name']}")
 
     with repeating(write):
@@ -106,8 +128,14 @@ def test_leases_events_and_heartbeats_do_not_count(site: Site) -> None:
     def write(number: int) -> None:
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + number))
         site.must("PATCH", f"{lease}/a", {"spec": {"holderIdentity": str(number)}})
-        site.must("POST", f"{CORE}/events", {"metadata": {"name": f"e{number}"}, "involvedObject": {"namespace": "default"}})
-        site.must("PATCH", "/api/v1/nodes/own/status", {"status": {"conditions": [{"type": "Ready", "status": "True", "lastHeartbeatTime": now}]}})
+        site.must(
+            "POST", f"{CORE}/events", {"metadata": {"name": f"e{number}"}, "involvedObject": {"namespace": "default"}}
+        )
+        site.must(
+            "PATCH",
+            "/api/v1/nodes/own/status",
+            {"status": {"conditions": [{"type": "Ready", "status": "True", "lastHeartbeatTime": now}]}},
+        )
 
     with repeating(write):
         done = site.settle("--for=2s", "--json")
@@ -118,7 +146,9 @@ def test_leases_events_and_heartbeats_do_not_count(site: Site) -> None:
 def test_it_replaces_a_sleep(tmp_path: pathlib.Path) -> None:
     site = Site(ControlPlane(tmp_path, "--simulated-nodes", "2").start())
     site.kubeconfig = site.plane.kubeconfig
-    site.create("db", "10m", replicas=8, kind="statefulsets", annotations={"simulated.martlet.dev/start-delay": "300ms"})
+    site.create(
+        "db", "10m", replicas=8, kind="statefulsets", annotations={"simulated.martlet.dev/start-delay": "300ms"}
+    )
     assert site.settle("--for=5s").stdout.startswith("At rest: ")
     assert sum(map(is_ready, site.pods())) == 8
 

@@ -2,12 +2,14 @@
 
 import collections
 import pathlib
+import subprocess
 from collections.abc import Iterator
 
 import pytest
 
+from kubectl import Kubectl
 from moving import PODS, POLICY, SCHEDULING, Cluster, Object, app
-from plane import ControlPlane
+from plane import BIN, ControlPlane
 from waiting import eventually
 
 CPU = "simulated.martlet.dev/cpu"
@@ -23,7 +25,9 @@ def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
 
 
 def condition(cluster: Cluster) -> Object | None:
-    return next((one for one in cluster.must("GET", POLICY)["status"]["conditions"] if one["type"] == "UsageAvailable"), None)
+    return next(
+        (one for one in cluster.must("GET", POLICY)["status"]["conditions"] if one["type"] == "UsageAvailable"), None
+    )
 
 
 def test_new_pods_avoid_the_busy_node(cluster: Cluster) -> None:
@@ -31,16 +35,24 @@ def test_new_pods_avoid_the_busy_node(cluster: Cluster) -> None:
     [(_, busy)] = cluster.places()
     assert condition(cluster) is None
 
-    cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing", "shadow": "spread", "shadowConfig": {"byUsage": True}}})
+    cluster.must(
+        "PATCH", POLICY, {"spec": {"strategy": "bin-packing", "shadow": "spread", "shadowConfig": {"byUsage": True}}}
+    )
     eventually(lambda: condition(cluster)["status"] == "True")
     cluster.run("packed", "100m", annotations={CPU: "100m"})
     assert eventually(lambda: cluster.must("GET", POLICY)["status"]["shadow"]["lastDifference"])["node"] == busy
 
-    cluster.must("PATCH", POLICY, {"spec": {"strategy": "spread", "config": {"byUsage": True}, "shadow": None, "shadowConfig": None}})
+    cluster.must(
+        "PATCH",
+        POLICY,
+        {"spec": {"strategy": "spread", "config": {"byUsage": True}, "shadow": None, "shadowConfig": None}},
+    )
     eventually(lambda: cluster.must("GET", POLICY)["status"]["active"]["id"] == "spread")
     name = next(pod["metadata"]["name"] for pod in cluster.pods() if app(pod) == "packed")
     path = f"{SCHEDULING}/namespaces/default/podplacements/{name}"
-    status = eventually(lambda: (status := cluster.must("GET", path)["status"])["expectedUsage"]["cpu"] == "100m" and status)
+    status = eventually(
+        lambda: (status := cluster.must("GET", path)["status"])["expectedUsage"]["cpu"] == "100m" and status
+    )
     assert {node["name"]: node["usage"]["cpu"] for node in status["nodes"]}[busy] == "3"
     cluster.run("web", "100m", replicas=6, annotations={CPU: "100m"})
     assert ("web", busy) not in cluster.places()
@@ -56,11 +68,19 @@ def test_the_status_says_that_metrics_are_missing(tmp_path: pathlib.Path) -> Non
     assert (found["status"], found["reason"]) == ("False", "NoMetrics")
     room = {"cpu": "4", "memory": "8Gi", "pods": "10"}
     for name in ("a", "b"):
-        cluster.must("POST", "/api/v1/nodes", {"metadata": {"name": name}, "status": {"allocatable": room, "capacity": room}})
+        cluster.must(
+            "POST", "/api/v1/nodes", {"metadata": {"name": name}, "status": {"allocatable": room, "capacity": room}}
+        )
     for number in range(4):
         container = {"name": "main", "image": "main", "resources": {"requests": {"cpu": "1"}}}
-        cluster.must("POST", PODS, {"metadata": {"name": f"p{number}", "labels": {"app": "a"}},
-                                    "spec": {"containers": [container], "tolerations": [{"operator": "Exists"}]}})
+        cluster.must(
+            "POST",
+            PODS,
+            {
+                "metadata": {"name": f"p{number}", "labels": {"app": "a"}},
+                "spec": {"containers": [container], "tolerations": [{"operator": "Exists"}]},
+            },
+        )
     eventually(lambda: cluster.places() == {("a", "a"): 2, ("a", "b"): 2})
 
 
@@ -77,3 +97,23 @@ def test_the_policy_relieves_a_node_that_becomes_hot_and_then_rests(cluster: Clu
         cluster.must("PATCH", f"{PODS}/{pod['metadata']['name']}", {"metadata": {"annotations": {CPU: "1"}}})
     eventually(lambda: cluster.status().get("evictions") == 1 and cluster.status()["phase"] == "Balanced")
     eventually(lambda: sorted(collections.Counter(node for _, node in cluster.places()).values()) == [1, 3])
+
+
+@pytest.mark.parametrize("strategy", ["spread", "bin-packing"])
+def test_an_evicted_pod_is_steered_to_the_zone_that_lacks_it(tmp_path: pathlib.Path, strategy: str) -> None:
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "6").start()
+    cluster, kubectl = Cluster(plane), Kubectl(plane)
+    cluster.await_nodes(6)
+    zone = {"topology.kubernetes.io/zone": "zone-3"}
+    cluster.run("busy", "100m", replicas=2, annotations={CPU: "2"}, spec={"nodeSelector": zone})
+    kubectl("cordon", "node-3", "node-6")
+    cluster.run("db", "100m", replicas=4, kind="statefulsets")
+    kubectl("uncordon", "node-3", "node-6")
+    cluster.await_nodes(6)
+    cluster.must("PATCH", POLICY, {"spec": {"strategy": strategy, "config": {"byUsage": True}}})
+    eventually(lambda: condition(cluster)["status"] == "True")
+
+    command = [BIN / "martlet", "rebalance", "--balance", "--yes", "--probation=0s", "--kubeconfig", plane.kubeconfig]
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.returncode == 0 and "1 of 1 pod removed" in done.stdout, done.stdout + done.stderr
+    assert "No imbalance was found" in subprocess.run(command, capture_output=True, text=True).stdout

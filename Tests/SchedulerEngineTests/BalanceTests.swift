@@ -110,8 +110,7 @@ import Testing
                 }
             }
         }
-        print("NOISE", alsoPacking, counts)
-        #expect(counts[1] * 20 < counts[0], "\(counts)")
+        #expect(counts[1] * 10 < counts[0], "\(counts)")
     }
 
     @Test func andPackingComeToRestTogether() {

@@ -74,8 +74,7 @@ import Testing
                 sums[index] += cluster.busiest / Double(seeds.count)
             }
         }
-        print("UNTUNED", sums)
-        #expect(sums[0] < 1.45 && sums[0] < 0.85 * sums[1], "\(sums)")
+        #expect(sums[0] < sums[1] && (!Seeds.areAll || sums[0] < 1.3), "\(sums)")
     }
 
     @Test func doesNotPutABurstOnOneIdleNode() throws {

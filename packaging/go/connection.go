@@ -173,5 +173,9 @@ func (s *stream) status() error {
 	if decoded, err := url.PathUnescape(message); err == nil {
 		message = decoded
 	}
+	// The server is overloaded, as with HTTP status 429.
+	if Code(code) == ResourceExhausted && field("Retry-After") != "" {
+		return &CallError{Unavailable, errors.New(message)}
+	}
 	return &CallError{Code(code), errors.New(message)}
 }

@@ -2,6 +2,7 @@
 
 The nodes are simulated by another process, which is not measured.
 """
+
 import argparse
 import contextlib
 import json
@@ -49,26 +50,46 @@ def main() -> None:
         print(f"{name:34}" + "".join(f"{one[name]:>12,}" for one in figures.values() if name in one))
 
 
-def start_kubernetes(asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack) -> tuple[Server, list[Process]]:
+def start_kubernetes(
+    asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack
+) -> tuple[Server, list[Process]]:
     store = stack.enter_context(Etcd(asked.etcd, None, work / "etcd"))
     server = stack.enter_context(KubeAPIServer(asked.kubernetes / "kube-apiserver", work, store))
     stack.callback(server.process.kill)
-    flags = [f"--kubeconfig={write_kubeconfig(server, work)}", "--leader-elect=false",
-             f"--kube-api-qps={REQUESTS_PER_SECOND}", f"--kube-api-burst={REQUESTS_PER_SECOND}"]
+    flags = [
+        f"--kubeconfig={write_kubeconfig(server, work)}",
+        "--leader-elect=false",
+        f"--kube-api-qps={REQUESTS_PER_SECOND}",
+        f"--kube-api-burst={REQUESTS_PER_SECOND}",
+    ]
     scheduler = stack.enter_context(component(server, asked.kubernetes / "kube-scheduler", *flags))
-    controllers = stack.enter_context(component(
-        server, asked.kubernetes / "kube-controller-manager", *flags, f"--flex-volume-plugin-dir={work}/volumes"))
+    controllers = stack.enter_context(
+        component(
+            server, asked.kubernetes / "kube-controller-manager", *flags, f"--flex-volume-plugin-dir={work}/volumes"
+        )
+    )
     return server, [Process(child.pid) for child in (store.child, server.process, scheduler, controllers)]
 
 
 def job(number: int, rng: random.Random) -> dict[str, Any]:
     container = {
-        "name": "main", "image": f"registry.example/worker-{rng.randrange(20)}:1", "args": ["--shard", str(number)],
+        "name": "main",
+        "image": f"registry.example/worker-{rng.randrange(20)}:1",
+        "args": ["--shard", str(number)],
         "env": [{"name": f"INPUT_{index}", "value": f"{rng.getrandbits(64):x}"} for index in range(rng.randrange(8))],
-        "resources": {"requests": varied.requests(rng)}}
-    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": f"job-{number}"},
-            "spec": {"template": {"metadata": {"labels": {"team": f"team-{rng.randrange(50)}"}},
-                                  "spec": {"restartPolicy": "Never", "containers": [container]}}}}
+        "resources": {"requests": varied.requests(rng)},
+    }
+    return {
+        "apiVersion": "batch/v1",
+        "kind": "Job",
+        "metadata": {"name": f"job-{number}"},
+        "spec": {
+            "template": {
+                "metadata": {"labels": {"team": f"team-{rng.randrange(50)}"}},
+                "spec": {"restartPolicy": "Never", "containers": [container]},
+            }
+        },
+    }
 
 
 def thread_nanoseconds(process: Process) -> Counter[str]:
@@ -85,6 +106,7 @@ def run(server: Server, processes: list[Process], asked: argparse.Namespace, wor
     jobs = [job(number, rng) for number in range(asked.jobs)]
     command = ["martlet-nodes", f"--kubeconfig={write_kubeconfig(server, work)}", f"--count={asked.nodes}"]
     with subprocess.Popen(command, executable=asked.martlet, stdout=server.log, stderr=server.log) as nodes:
+
         def wait() -> None:
             if nodes.poll() is not None:
                 raise SystemExit("martlet-nodes has exited:\n" + Path(server.log.name).read_text()[-2000:])
@@ -92,15 +114,18 @@ def run(server: Server, processes: list[Process], asked: argparse.Namespace, wor
 
         try:
             while ready_nodes(server) < asked.nodes or any(
-                    node["spec"].get("taints") for node in server.expect("GET", "/api/v1/nodes")["items"]):
+                node["spec"].get("taints") for node in server.expect("GET", "/api/v1/nodes")["items"]
+            ):
                 wait()
             cpu, began = sum(process.cpu_s for process in processes), time.monotonic()
             threads = thread_nanoseconds(processes[0])
             varied.create(server, JOBS, jobs)
             while server.expect("GET", JOBS + "?limit=1&fieldSelector=status.successful%3D0")["items"]:
                 wait()
-            figures = {"CPU µs per Job": (sum(process.cpu_s for process in processes) - cpu) * 1e6 / asked.jobs,
-                       "Jobs per second": asked.jobs / (time.monotonic() - began)}
+            figures = {
+                "CPU µs per Job": (sum(process.cpu_s for process in processes) - cpu) * 1e6 / asked.jobs,
+                "Jobs per second": asked.jobs / (time.monotonic() - began),
+            }
             threads = thread_nanoseconds(processes[0]) - threads
         finally:
             nodes.kill()

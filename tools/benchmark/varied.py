@@ -1,4 +1,5 @@
 """Objects that all differ, as those of a batch cluster do."""
+
 import copy
 import random
 from concurrent.futures import ThreadPoolExecutor
@@ -15,6 +16,7 @@ def requests(rng: random.Random) -> dict[str, str]:
 
 def create(server: Server, path: str, bodies: list[dict[str, Any]]) -> None:
     """Creates the objects over several connections."""
+
     def send(share: int) -> None:
         own = copy.copy(server)
         own.connection = None

@@ -1,3 +1,4 @@
+import API
 import ArgumentParser
 import ControlPlane
 import Glibc
@@ -59,6 +60,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     mutating func run() async throws {
         let started = ContinuousClock.now
         let launcher = Launcher()
+        let injected: InjectedFaults? = try faults.injected()
         // There is nothing to clean up yet, so a signal may end the process.
         var twin: Twin? = try await readTwin()
         let signals = Signals(endsAtHangup: true)
@@ -77,8 +79,11 @@ struct Dev: AsyncParsableCommand, ServingCommand {
             let directory = try Files.makeTemporaryDirectory(prefix: Self.directoryPrefix)
             do {
                 let nodeCount: Int = addedNodeCount + (twin?.nodes.readyCount ?? 0)
-                let plane = try await start(in: directory, as: twin.take(), signals)
+                let plane = try await start(in: directory, as: twin.take(), injected, signals)
                 status = try await run(plane, nodeCount, relay, inherited, since: started)
+                if injected?.hasClients == false {
+                    LogOutput.writeLine("warning: --faults has matched the user name or User-Agent of no client")
+                }
             } catch {
                 try Files.removeDirectory(directory)
                 throw error
@@ -98,9 +103,11 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         return twin
     }
 
-    private func start(in directory: String, as twin: consuming Twin?, _ signals: Signals) async throws -> ControlPlane
+    private func start(in directory: String, as twin: consuming Twin?, _ faults: InjectedFaults?, _ signals: Signals)
+        async throws -> ControlPlane
     {
         var settings = try settings(directory)
+        settings.faults = faults
         try twin?.install(in: &settings, scalesPods: flags.controllers.controllers.contains("horizontal"))
         settings.startLogging()
         return try await ControlPlane.start(settings, rereads: signals.hangups)
@@ -136,7 +143,6 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         }
         var settings = try Settings(serve)
         settings.log.isQuiet = true
-        settings.faults = try faults.injected()
         settings.simulatesWithoutNodes = source.from.isEmpty
         return settings
     }

@@ -10,12 +10,13 @@ struct FaultFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Give API faults to the clients whose user name or User-Agent begins with this: 429 and 5xx, lost responses "
-                + "to writes, and watches that are late, end or expire. Each is logged.", valueName: "prefix"))
-    var faults: String?
+                + "to writes, and watches that are late, end or expire. Each is logged. Takes a comma-separated list.",
+            valueName: "prefix"))
+    var faults: [String] = []
     @Option(help: ArgumentHelp("Number that selects the faults. (default: 1)", valueName: "n")) var faultSeed: String?
 
     func injected() throws(SettingError) -> InjectedFaults? {
-        try Self.faults(prefix: ("--faults", faults), seed: ("--fault-seed", faultSeed))
+        try Self.faults(prefixes: ("--faults", faults), seed: ("--fault-seed", faultSeed))
     }
 
     /// An empty variable is like a missing one.
@@ -24,22 +25,26 @@ struct FaultFlags: ParsableArguments {
             let value: String? = unsafe getenv(name).map { unsafe String(cString: $0) }
             return (name, value == "" ? nil : value)
         }
-        let prefix: (name: String, value: String?) = variable("MARTLET_ENVTEST_FAULTS")
-        guard isUnderEnvtest || prefix.value == nil else {
-            throw SettingError(prefix.name, "needs Martlet's etcd binary: a real cluster gets no faults")
+        let (name, text): (String, String?) = variable("MARTLET_ENVTEST_FAULTS")
+        guard isUnderEnvtest || text == nil else {
+            throw SettingError(name, "needs Martlet's etcd binary: a real cluster gets no faults")
         }
-        return try faults(prefix: prefix, seed: variable("MARTLET_ENVTEST_FAULT_SEED"))
+        return try faults(prefixes: (name, text.map { [$0] } ?? []), seed: variable("MARTLET_ENVTEST_FAULT_SEED"))
     }
 
-    private static func faults(prefix: (name: String, value: String?), seed: (name: String, value: String?))
+    private static func faults(prefixes: (name: String, lists: [String]), seed: (name: String, value: String?))
         throws(SettingError) -> InjectedFaults?
     {
-        guard let text = prefix.value else {
-            guard seed.value == nil else { throw SettingError(seed.name, "needs \(prefix.name)") }
+        let all: [String] = prefixes.lists.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }
+            .map { String($0) }
+        guard !all.isEmpty else {
+            guard seed.value == nil else { throw SettingError(seed.name, "needs \(prefixes.name)") }
             return nil
         }
-        guard !text.isEmpty else { throw SettingError(prefix.name, "needs the start of a user name or a User-Agent") }
+        guard !all.contains(where: \.isEmpty) else {
+            throw SettingError(prefixes.name, "needs the start of a user name or a User-Agent")
+        }
         guard let number = UInt64(seed.value ?? "1") else { throw SettingError(seed.name, "takes a number from 0 on") }
-        return InjectedFaults(prefix: text, seed: number) { Logger(label: "fault").warning("\($0)") }
+        return InjectedFaults(prefixes: all, seed: number) { Logger(label: "fault").warning("\($0)") }
     }
 }

@@ -45,7 +45,9 @@ struct MoveText: Sendable {
         let found: [MartletSchedulingV1.Imbalance] = report.plan.imbalances
         guard !report.pods.isEmpty else {
             return [
-                goal == .pack ? "No node can be freed." : found.isEmpty ? "The cluster is balanced." : "No move helps."
+                goal == .pack
+                    ? "No node can be freed."
+                    : found.isEmpty ? "No imbalance was found in the plan's scope." : "No imbalance can be repaired."
             ]
         }
         let nodes = "\(report.plan.freedNodes.count) of \(report.plan.summary.before.nodesInUse.counting("node"))"

@@ -140,8 +140,11 @@ struct Advice {
             !measured.contains(name) && pod.spec.resources?.requests["memory"] == nil
                 && pod.spec.containers.allSatisfy { $0.resources.requests["memory"] == nil }
         }
-        guard unknown > 0 else { return notes }
         let remedy: String = read.isDump ? "add pods.metrics.k8s.io to the dump" : "install metrics-server"
+        if measured.isEmpty, !pods.isEmpty {
+            notes.append("Overloaded nodes cannot be found without metrics: \(remedy).")
+        }
+        guard unknown > 0 else { return notes }
         let subject = "Pods without a memory request or metrics count as using none (\(unknown) of \(pods.count))"
         return notes + ["\(subject). Set requests, or \(remedy)."]
     }

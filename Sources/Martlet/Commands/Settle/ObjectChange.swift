@@ -25,8 +25,8 @@ struct ObjectChange {
         let owners: [String]
     }
 
-    /// A field manager, and the part of its `fieldsV1` that is about a value.
-    private typealias Owner = (name: String, fields: ValueMap)
+    /// A field manager, and the part of its `fieldsV1` that is about a value, and the number of steps to that part.
+    private typealias Owner = (name: String, fields: ValueMap, depth: Int)
 
     init(from old: Message?, to new: Message) {
         isCreation = old == nil
@@ -51,7 +51,7 @@ struct ObjectChange {
             func below(_ part: (ValueMap) -> Value?) -> [Owner] {
                 // Without parts, it owns the whole value.
                 owners.compactMap { owner in
-                    owner.fields.isEmpty ? owner : part(owner.fields)?.members.map { (owner.name, $0) }
+                    owner.fields.isEmpty ? owner : part(owner.fields)?.members.map { (owner.name, $0, owner.depth + 1) }
                 }
             }
             switch value {
@@ -64,7 +64,12 @@ struct ObjectChange {
                 for (item, step) in zip(items, steps(to: items)) {
                     visit(item, at: path + step, below { $0.entries.first { item.hasKey($0.key) }?.value })
                 }
-            default: found[path] = Leaf(json: String(decoding: value.json, as: UTF8.self), owners: owners.map(\.name))
+            default:
+                // The owner of a map does not own the keys that others have taken.
+                let depth: Int? = owners.map(\.depth).max()
+                found[path] = Leaf(
+                    json: String(decoding: value.json, as: UTF8.self),
+                    owners: owners.filter { $0.depth == depth }.map(\.name))
             }
         }
         // What this program has written as JSON, it can read.
@@ -76,7 +81,7 @@ struct ObjectChange {
             guard case .string(let name)? = $0.members?["manager"], let fields = $0.members?["fieldsV1"]?.members else {
                 return nil
             }
-            return fields.isEmpty ? nil : (name, fields)
+            return fields.isEmpty ? nil : (name, fields, 0)
         }
         visit(root, at: "", owners)
         return found

@@ -53,7 +53,7 @@ struct RestObserver: Sendable {
             let late: String = changes.unlisted.sorted().prefix(3).joined(separator: ", ")
             throw .failure(
                 late.isEmpty
-                    ? "nothing has changed, but listing the cluster has left too little time; raise --timeout"
+                    ? "nothing has changed, but the server has not confirmed that in time; check it, or raise --timeout"
                     : "\(late) could not be listed in time; check the server, or raise --timeout")
         }
         return Result(

@@ -17,6 +17,8 @@ public struct GRPCStatus: Error, Equatable, Sendable {
     public var message: String
     /// For a client: whether the server has certainly not begun the call.
     public var isUnbegun: Bool = false
+    /// For a server: whether the call may succeed later, although its code is RESOURCE_EXHAUSTED.
+    public var asksForRetry: Bool = false
 
     public init(_ code: Code, _ message: String = "") { (self.code, self.message) = (code, message) }
 
@@ -25,6 +27,7 @@ public struct GRPCStatus: Error, Equatable, Sendable {
     /// The fields that tell the client the result.
     public var trailers: HTTPHeaders {
         var fields: HTTPHeaders = ["grpc-status": "\(code.rawValue)"]
+        if asksForRetry { fields.add("retry-after", "1") }
         guard !message.isEmpty else { return fields }
         let start = String(decoding: message.utf8.prefix(Self.messageBytesMax), as: UTF8.self)
         fields.add("grpc-message", Self.escaped(start) + (message.utf8.count > Self.messageBytesMax ? "..." : ""))

@@ -91,7 +91,9 @@ class Connection:
         if status == grpc.StatusCode.UNAUTHENTICATED and not backoff.has_renewed_credentials:
             backoff.has_renewed_credentials = True
             return self._reopen()
-        if status == grpc.StatusCode.UNAVAILABLE and self._wait(error, backoff):
+        is_overloaded = status == grpc.StatusCode.RESOURCE_EXHAUSTED and any(
+            name == "retry-after" for name, _ in error.trailing_metadata() or ())
+        if (status == grpc.StatusCode.UNAVAILABLE or is_overloaded) and self._wait(error, backoff):
             return self._reopen()
         if status == grpc.StatusCode.UNIMPLEMENTED:
             advice = "; only Martlet's API server has the bulk service"

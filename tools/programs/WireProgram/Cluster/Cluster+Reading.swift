@@ -18,7 +18,7 @@ extension Cluster {
         guard hasBulkService else { return try await readInPages(resources, namespace, selector, progress) }
         for _ in 0..<Self.bulkRetriesMax {
             do { return try await readInBulk(resources, namespace, selector, progress) } catch let error as APIError {
-                guard error.code == 429 else { throw error }
+                guard [429, 503].contains(error.code) else { throw error }
             }
             try await Task.sleep(for: .seconds(1))
         }
@@ -72,7 +72,7 @@ extension Cluster {
         } catch {
             await call.shutdown()
             guard let status = error as? GRPCStatus else { throw error is Failure ? error : unreadable("a bulk read") }
-            let code: Int = [.permissionDenied: 403, .resourceExhausted: 429][status.code] ?? 500
+            let code: Int = [.permissionDenied: 403, .resourceExhausted: 429, .unavailable: 503][status.code] ?? 500
             throw APIError(code: code, reason: .unknown, message: status.message)
         }
         await call.shutdown()

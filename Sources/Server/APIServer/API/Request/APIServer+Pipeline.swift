@@ -38,7 +38,7 @@ extension APIServer {
                     return try await onSuitableThread(operation, isCrowded: request.isCrowded) {
                         [self] (operation) async throws(APIError) in
                         let outcome: Outcome = try await execute(operation, by: handler, record)  // 4xx, 5xx
-                        try fault?.apply(to: outcome)
+                        try fault?(outcome)
                         return try await encode(outcome, operation)
                     }
                 }

@@ -9,19 +9,8 @@ import Synchronization
 ///
 /// A fault depends only on the seed, the verb, the resource, and the number of such requests before it.
 public final class InjectedFaults: Sendable {
-    /// What happens to a request that is executed.
-    enum Effect: Sendable {
-        indirect case losesResponse(APIError)
-        case expiresWatch
-
-        func apply(to outcome: Outcome) throws(APIError) {
-            switch (self, outcome) {
-            case (.losesResponse(let error), _): throw error
-            case (.expiresWatch, .watch(let session)): session.fail(.expired("too old resource version"))
-            case (.expiresWatch, _): return
-            }
-        }
-    }
+    /// What happens to a request that has been executed.
+    typealias Effect = @Sendable (Outcome) throws(APIError) -> Void
 
     private struct Series {
         var state: UInt64
@@ -48,38 +37,45 @@ public final class InjectedFaults: Sendable {
     /// So a client that tries three times succeeds, unless others make the same requests meanwhile.
     private static let failuresInARowMax: Int = 2
 
-    private let prefix: String
+    private let prefixes: [String]
     private let seed: UInt64
     private let log: @Sendable (String) -> Void
     private let series: Mutex<[String: Series]> = Mutex([:])
 
-    /// - Parameter prefix: Of the user names or the User-Agent headers of the clients.
-    public init(prefix: String, seed: UInt64, log: @escaping @Sendable (String) -> Void) {
-        (self.prefix, self.seed, self.log) = (prefix, seed, log)
+    /// - Parameter prefixes: Of the user names or the User-Agent headers of the clients.
+    public init(prefixes: [String], seed: UInt64, log: @escaping @Sendable (String) -> Void) {
+        (self.prefixes, self.seed, self.log) = (prefixes, seed, log)
     }
+
+    /// Whether one of the clients has sent a request.
+    public var hasClients: Bool { series.withLock { !$0.isEmpty } }
 
     /// - Throws: The error of a request that must not be executed.
     func inject(into operation: inout Operation, of request: RequestContext) throws(APIError) -> Effect? {
         guard let agent = request.sender?.userAgent,
-            [request.user.name, request.caller.name, agent].contains(where: { $0.hasPrefix(prefix) }),
+            [request.user.name, request.caller.name, agent].contains(where: { name in
+                prefixes.contains { name.hasPrefix($0) }
+            }),
             let fault = choose(for: operation, request.target)
         else { return nil }
         let target: RequestTarget = request.target
-        let object: String = [target.namespace, target.name].compactMap { $0 }.joined(separator: "/")
-        func report(_ text: String) {
-            let what: String = "\(target.kindOfRequest)\(object.isEmpty ? "" : " \(object)")"
-            log("\(what) by \(request.caller.name) (\(agent.prefix(80))): \(text)")
-        }
+        let object: String = [operation.namespace, target.name].compactMap { $0 }.joined(separator: "/")
+        let what: String = "\(target.kindOfRequest)\(object.isEmpty ? "" : " \(object)") by \(request.caller.name)"
+        let report: @Sendable (String) -> Void = { [log] in log("\(what) (\(agent.prefix(80))): \($0)") }
         switch fault {
         case .refusal(let error):
             report("refused with \(error.code)")
             throw error
         case .loss(let error):
-            report("executed, but the response is \(error.code)")
-            return .losesResponse(error)
+            return { _ throws(APIError) in
+                report("executed, but the response is \(error.code)")
+                throw error
+            }
         case .expiry:
-            report("expires with 410")
-            return .expiresWatch
+            return { outcome in
+                report("expires with 410")
+                if case .watch(let session) = outcome { session.fail(.expired("too old resource version")) }
+            }
         case .watch(let seconds, let lateness):
             report("ends within \(seconds) s\(lateness > 0 ? ", and its events are \(lateness) ms late" : "")")
             if !(1...seconds).contains(operation.list.timeoutSeconds ?? 0) { operation.list.timeoutSeconds = seconds }

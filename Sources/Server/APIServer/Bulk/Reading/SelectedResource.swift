@@ -105,12 +105,13 @@ extension GRPCStatus {
             case 404: .notFound
             case 409: .aborted
             case 410: .outOfRange
-            case 429 where error.trigger == .cutOff || error.trigger == .flowControl: .unavailable
+            case 429 where error.trigger == .cutOff: .unavailable
             case 413, 429: .resourceExhausted
             case 503, 504: .unavailable
             case 500 where error.isStoreInterruption: .unavailable
             default: .internalError
             }
         self.init(code, error.message)
+        asksForRetry = error.trigger == .flowControl
     }
 }

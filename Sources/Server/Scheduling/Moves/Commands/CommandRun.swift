@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import ByteText
 import Kubernetes
 import Scheduler
 import SchedulerEngine
@@ -102,13 +103,13 @@ struct CommandRun<Cluster: CommandedCluster> {
         rebalancer.progress.consolidation.adopt(.success(report.plan), basis, began: now, now: now)
         guard report.pods.contains(where: { $0.way == .eviction }) else { return }
         // The cluster's scheduler places the replacements of evicted pods, and usually prefers empty nodes.
-        let nodes: Set<String>? = await rebalancer.ask { engine, conditions in
-            Set(engine.contents.nodes.filter { conditions.options.nodes.accepts($0.labels) }.map(\.name))
+        let nodes: [NodeDescription]? = await rebalancer.ask { engine, conditions in
+            engine.contents.nodes.filter { conditions.options.nodes.accepts($0.labels) }
         }
         avoidedNodes =
             cluster.request.options.balances
-            ? Set(report.pods.map(\.from)).subtracting(report.pods.map(\.to))
-            : (nodes ?? []).subtracting(report.plan.keptNodes.map(\.name))
+            ? report.nodesToAvoidForBalance(among: nodes ?? [])
+            : Set((nodes ?? []).map(\.name)).subtracting(report.plan.keptNodes.map(\.name))
         for node in avoidedNodes.sorted() { await setTaint(true, on: node) }
     }
 
@@ -206,12 +207,34 @@ struct CommandRun<Cluster: CommandedCluster> {
         }
         _ = await refresh()
         if stoppedAt == nil { explainRemainingPods() }
+        if stoppedAt == nil, cluster.request.options.balances { await checkSpread() }
         let open: Set<String> = Set(rebalancer.progress.running.filter(\.move.surges).map(\.move.uid))
         for (index, pod) in report.pods.enumerated() where open.contains(pod.uid) && !pod.hasLeft {
             report.pods[index].reason = "its move could not be undone; run the command again to end it"
         }
         // Only the replacements of evicted pods were awaited, which `kubectl drain` never does.
         if settings.drain != nil, report.pods.allSatisfy(\.hasLeft) { report.failure = nil }
+    }
+
+    /// The cluster's scheduler may have placed the replacement of an evicted pod where it does not help.
+    private mutating func checkSpread() async {
+        let evicted: Set<String> = Set(report.pods.filter { $0.way == .eviction }.map(\.workload))
+        let expected: [MartletSchedulingV1.Imbalance] = report.plan.imbalances.filter {
+            $0.obstacle.isEmpty && evicted.contains($0.subject)
+        }
+        guard !expected.isEmpty, report.pods.allSatisfy(\.hasLeft) else { return }
+        do throws(APIError) {
+            let found = try await cluster.plan(rebalancer.progress.limits, for: cluster.request).imbalances
+            guard
+                let left = found.first(where: { one in
+                    expected.contains { $0.subject == one.subject && $0.reason == one.reason }
+                })
+            else { return }
+            let failure: String =
+                "the scheduler has not placed the replacements of \(left.subject) as planned: \(left.message)"
+            report.failure = failure
+            cluster.say("The balancing is incomplete, because \(failure). Give the pods a topology spread constraint.")
+        } catch { cluster.warn("the result could not be checked: \(error.message)") }
     }
 
     private mutating func explainRemainingPods() {

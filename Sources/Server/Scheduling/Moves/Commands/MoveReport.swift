@@ -1,3 +1,4 @@
+import ByteText
 import Kubernetes
 import SchedulerEngine
 import Wire
@@ -42,4 +43,20 @@ package struct MoveReport: Sendable {
 
     /// The workloads, Services and budgets that have no ready pod for a while.
     package var downtime: [String] { Set(pods.flatMap(\.outages) + victims.outages).sorted() }
+}
+
+extension MoveReport {
+    /// The nodes that pods leave, and if evicted pods have to change their zones, all nodes outside their targets' zones.
+    func nodesToAvoidForBalance(among nodes: [NodeDescription]) -> Set<String> {
+        let zones: [String: String?] = Dictionary(nodes.map { ($0.name, $0.zone) }) { first, _ in first }
+        let evictions: [MartletSchedulingV1.PodMove] = plan.moves.filter { !$0.surge }
+        var avoided: Set<String> = Set(pods.map(\.from)).subtracting(pods.map(\.to))
+        if evictions.contains(where: {
+            $0.balances != Imbalance.Reason.usage.rawValue && zones[$0.from] != zones[$0.to]
+        }) {
+            let wanted: [String??] = evictions.map { zones[$0.to] }
+            avoided.formUnion(nodes.map(\.name).filter { !wanted.contains(zones[$0]) })
+        }
+        return avoided
+    }
 }

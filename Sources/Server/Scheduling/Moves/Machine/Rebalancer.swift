@@ -31,7 +31,9 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     /// The time until the next step, if nothing happens.
     var interval: Duration? {
         if progress.isActive || hasReservations || !cluster.markedNodes.tainted.isEmpty { return .seconds(1) }
-        if isUnpublished || needsAdoption { return .seconds(10) }
+        // A node becomes overloaded without any change of an object.
+        let followsUsage: Bool = progress.request.options.balances && progress.request.mode != .off
+        if isUnpublished || needsAdoption || followsUsage { return .seconds(10) }
         return progress.consolidation.ledger.count > 0 || !progress.failures.skipped.isEmpty ? .seconds(60) : nil
     }
 
