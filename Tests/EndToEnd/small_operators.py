@@ -121,7 +121,7 @@ class Fighter(Operator):
 
 
 class Creator(Operator):
-    """Gives each parent a child. It remembers what it has created, but takes a failed request for one without effect."""
+    """Gives each parent a child. It remembers its creates, but takes a failed request for one without effect."""
 
     created: frozenset[str] = frozenset()
 

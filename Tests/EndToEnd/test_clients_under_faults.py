@@ -1,4 +1,6 @@
-"""Martlet's own clients and components under `martlet dev --faults`. Kubernetes' components show that the faults are legal."""
+"""Martlet's own clients and components under `martlet dev --faults`.
+
+Kubernetes' components show that the faults are legal."""
 
 import contextlib
 import json
@@ -26,8 +28,8 @@ from martlet.bulk import Client, Create, Selection, Snapshot
 
 def write():
     for batch in range(40):
-        maps = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"generateName": "m-"}, "data": {"n": f"{batch}-{n}"}}
-                for n in range(5)]
+        maps = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"generateName": "m-"},
+                 "data": {"n": f"{batch}-{n}"}} for n in range(5)]
         outcomes.extend(client.submit(map(Create, maps), namespace="default"))
         time.sleep(0.4)
 

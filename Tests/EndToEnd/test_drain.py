@@ -312,7 +312,8 @@ def test_a_replacement_keeps_a_label_from_admission(site: Site, condition: str) 
 
 def test_balancing_spreads_replicas_over_zones_again(site: Site) -> None:
     zone = "topology.kubernetes.io/zone"
-    zones = {node["metadata"]["name"]: node["metadata"]["labels"][zone] for node in site.must("GET", "/api/v1/nodes")["items"]}
+    nodes = site.must("GET", "/api/v1/nodes")["items"]
+    zones = {node["metadata"]["name"]: node["metadata"]["labels"][zone] for node in nodes}
 
     def counts() -> list[int]:
         return [sum(zones[pod["spec"]["nodeName"]] == f"zone-{number}" for pod in site.pods()) for number in (1, 2, 3)]

@@ -64,7 +64,8 @@ def advise(plugins, *flags, stdin=""):
     ],
 )
 def test_advise_and_a_simulation_make_the_same_plan(plane, plugins, flag, options, freed):
-    done = advise(plugins, "--kubeconfig", plane.kubeconfig, "--json", "--allow=EmptyDir", "--max-usage-percent=100", flag)
+    flags = ["--json", "--allow=EmptyDir", "--max-usage-percent=100", flag]
+    done = advise(plugins, "--kubeconfig", plane.kubeconfig, *flags)
     plan = json.loads(done.stdout)["strategies"][0]["plan"]
     assert len(plan.get("freedNodes", [])) == freed
     body = {"spec": {"consolidate": {"options": {"allow": ["EmptyDir"], "maxUsagePercent": 100, **options}}}}
@@ -101,7 +102,8 @@ def test_an_invalid_option_is_named(plane, plugins, flag, field, value):
 
 def test_advice_for_a_dump_begins_with_its_gaps_and_has_remedies(plane, plugins):
     kinds = "nodes,pods,deploy,rs,pods.metrics.k8s.io"
-    text = advise(plugins, "--from=-", "--max-usage-percent=100", stdin=Kubectl(plane)("get", kinds, "-o", "json")).stdout
+    dump = Kubectl(plane)("get", kinds, "-o", "json")
+    text = advise(plugins, "--from=-", "--max-usage-percent=100", stdin=dump).stdout
     assert text.startswith("The input may be partial\n  All pods are in the namespace default.")
     assert "No node can be freed today.\nWith the remedies below, 2 of 4 nodes could be freed." in text
     assert "default/a\n    On 1 node, a pod has local data in emptyDir tmp. The remedy frees 1 node." in text

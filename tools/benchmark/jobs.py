@@ -53,7 +53,7 @@ def main() -> None:
 def start_kubernetes(
     asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack
 ) -> tuple[Server, list[Process]]:
-    store = stack.enter_context(Etcd(asked.etcd, None, work / "etcd"))
+    store = stack.enter_context(Etcd(asked.etcd, None, str(work / "etcd")))
     server = stack.enter_context(KubeAPIServer(asked.kubernetes / "kube-apiserver", work, store))
     stack.callback(server.process.kill)
     flags = [
