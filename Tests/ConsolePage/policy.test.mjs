@@ -28,7 +28,7 @@ test("choosing a strategy removes the weights of the previous one", async () => 
 
 test("choosing the shadow strategy ends the comparison", async () => {
   const { request } = await afterChoice({ spec: { shadow: "affinity" } }, { spec: { strategy: "affinity" } });
-  assert.deepEqual(request.json.spec, { strategy: "affinity", config: null, shadow: null, promoteAfter: null });
+  assert.deepEqual(request.json.spec, { strategy: "affinity", config: null, shadow: null, shadowConfig: null, promoteAfter: null });
 });
 
 test("a missing policy is created", async () => {
