@@ -48,13 +48,13 @@ package struct MoveReport: Sendable {
 extension MoveReport {
     /// The nodes that pods leave, and if evicted pods have to change their zones, all nodes outside their targets' zones.
     func nodesToAvoidForBalance(among nodes: [NodeDescription]) -> Set<String> {
-        let zones: [String: String?] = Dictionary(nodes.map { ($0.name, $0.zone) }) { first, _ in first }
+        let zones: [String: String] = Dictionary(nodes.map { ($0.name, $0.zone ?? "") }) { first, _ in first }
         let evictions: [MartletSchedulingV1.PodMove] = plan.moves.filter { !$0.surge }
         var avoided: Set<String> = Set(pods.map(\.from)).subtracting(pods.map(\.to))
         if evictions.contains(where: {
-            $0.balances != Imbalance.Reason.usage.rawValue && zones[$0.from] != zones[$0.to]
+            $0.balances != Imbalance.Reason.usage.rawValue && zones[$0.from, default: ""] != zones[$0.to, default: ""]
         }) {
-            let wanted: [String??] = evictions.map { zones[$0.to] }
+            let wanted: Set<String?> = Set(evictions.map { zones[$0.to] })
             avoided.formUnion(nodes.map(\.name).filter { !wanted.contains(zones[$0]) })
         }
         return avoided

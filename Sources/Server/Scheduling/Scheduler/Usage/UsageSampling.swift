@@ -1,3 +1,4 @@
+import ByteText
 import SchedulerEngine
 
 /// When the usage is read for a strategy, and whether it is fresh.
