@@ -104,7 +104,7 @@ def test_a_read_only_user_sees_savings_reasons_and_pending_pods(cluster: MixedCl
     assert "b pod default/db has the PodDisruptionBudget db, which allows no disruption" in rows
     assert "c pod default/cache has local data in emptyDir data" in rows
     assert "0/5 nodes are available: 5 Insufficient cpu." in rows
-    assert "Notes" not in rows
+    assert rows[-2:] == ["Notes", "Overloaded nodes cannot be found without metrics: install metrics-server."]
     assert "Insufficient cpu" in output(cluster, "--kubeconfig=reader.conf", "--pod=default/huge")
 
 
