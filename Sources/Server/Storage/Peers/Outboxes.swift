@@ -116,7 +116,8 @@ final class Outboxes: Sendable {
 
     func move(to writer: inout FrameWriter, for member: UInt64, bytesMax: Int) {
         state.withLock { state in
-            guard let moved = state.outboxes[member]?.queue.move(to: &writer, bytesMax: bytesMax)
+            // The connection may lead to the member's previous address. The thread is woken for the new routes.
+            guard !state.hasChanged, let moved = state.outboxes[member]?.queue.move(to: &writer, bytesMax: bytesMax)
             else { return }
             state.counts.framesSent += moved.frames
             state.counts.bytesSent += moved.bytes
