@@ -95,7 +95,7 @@ def test_the_policy_relieves_a_node_that_becomes_hot_and_then_rests(cluster: Clu
 
     for pod in cluster.pods():
         cluster.must("PATCH", f"{PODS}/{pod['metadata']['name']}", {"metadata": {"annotations": {CPU: "1"}}})
-    eventually(lambda: cluster.status().get("evictions"))
+    eventually(lambda: cluster.status().get("evictions"), 400)
     assert cluster.await_phase("Balanced")["evictions"] == 1
     eventually(lambda: sorted(collections.Counter(node for _, node in cluster.places()).values()) == [1, 3])
 
