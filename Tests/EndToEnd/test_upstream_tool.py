@@ -20,6 +20,7 @@ NODE_NAME = "pkg/scheduler/framework/plugins/nodename/node_name.go"
 
 SCHEMA = "proto/kubernetes/core_v1.proto"
 GATES = "Sources/Wire/Kubernetes/Features/FeatureGate+Table.swift"
+VERSION = "Sources/Wire/Kubernetes/KubernetesVersion.swift"
 FILTERS = "Sources/Server/Scheduling/SchedulerEngine/Filters/FilterStatus.swift"
 PLUGINS = "docs/reference/admission-plugins.md"
 FLAGS = "docs/reference/kubernetes-flags.md"
@@ -137,7 +138,7 @@ class Trees:
             write(self.old / name, text)
             write(self.new / name, text)
         shutil.copytree(ROOT / "proto/kubernetes", self.martlet / "proto/kubernetes")
-        for name in (GATES, FILTERS, PLUGINS, FLAGS, DIRECTORIES):
+        for name in (GATES, VERSION, FILTERS, PLUGINS, FLAGS, DIRECTORIES):
             write(self.martlet / name, (ROOT / name).read_text())
         write(self.martlet / EXPLANATIONS, "")
 
@@ -267,7 +268,7 @@ def test_the_api_alone_names_what_is_not_compared(trees):
     ("side", "path"),
     [("new", path) for path in (f"{CORE}/generated.proto", f"{CORE}/types.go", "api/discovery/api__v1.json")]
     + [("new", path) for path in (GATE_LIST, PLUGIN_LIST, NODE_NAME, SERVER_FLAGS)]
-    + [("martlet", path) for path in (SCHEMA, GATES, FILTERS, PLUGINS, FLAGS, DIRECTORIES, EXPLANATIONS)],
+    + [("martlet", path) for path in (SCHEMA, GATES, VERSION, FILTERS, PLUGINS, FLAGS, DIRECTORIES, EXPLANATIONS)],
 )
 def test_a_file_in_another_format_is_an_error(trees, side, path):
     write(getattr(trees, side) / path, "another format\n")

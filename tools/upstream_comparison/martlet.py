@@ -7,9 +7,17 @@ from .source import Entries, Messages, describe_gate, message_bodies, messages, 
 
 SCHEMA = "proto/kubernetes"
 GATES = "Sources/Wire/Kubernetes/Features/FeatureGate+Table.swift"
+VERSION = "Sources/Wire/Kubernetes/KubernetesVersion.swift"
 FILTERS = "Sources/Server/Scheduling/SchedulerEngine/Filters/FilterStatus.swift"
 PLUGINS = "docs/reference/admission-plugins.md"
 FLAGS = "docs/reference/kubernetes-flags.md"
+GATE_STATES = {
+    "alpha": "alpha off",
+    "betaOff": "beta off",
+    "beta": "beta on",
+    "stable": "stable on",
+    "locked": "stable on locked",
+}
 
 
 def packages(root: pathlib.Path) -> dict[str, pathlib.Path]:
@@ -37,8 +45,18 @@ def schema(root: pathlib.Path) -> dict[str, Entries]:
     return {name: required(entries, name, root / SCHEMA) for name, entries in sections.items()}
 
 
-def gates(path: pathlib.Path) -> Entries:
+def served_state(row: list[str], served: int) -> list[str]:
+    """Replaces a gate's history with its stage and default. Returns nothing if only later versions have the gate."""
+    history = [word.split(":") for word in row if ":" in word]
+    if not history:
+        return row
+    stages = [stage for minor, stage in history if int(minor) <= served]
+    return [row[0], *GATE_STATES[stages[-1]].split()] if stages else []
+
+
+def gates(path: pathlib.Path, served: int) -> Entries:
     rows = [line.split() for line in search(r'(?s)let table[^=]*= """(.*?)"""', path, "gates").strip().splitlines()]
+    rows = [state for row in rows if (state := served_state(row, served))]
     if not rows or any(len(row) < 3 for row in rows):
         raise not_found("rows of the form NAME STAGE DEFAULT", path)
     return {row[0]: describe_gate(row[1], row[2] == "on", "locked" in row[3:]) for row in rows}
@@ -59,7 +77,7 @@ def flags(path: pathlib.Path) -> Entries:
 
 def inventory(root: pathlib.Path) -> dict[str, Entries]:
     return schema(root) | {
-        "gates": gates(root / GATES),
+        "gates": gates(root / GATES, int(search(r"let minor: Int = (\d+)", root / VERSION, "version"))),
         "plugins": plugins(root / PLUGINS),
         "filters": filters(root / FILTERS),
         "flags": flags(root / FLAGS),

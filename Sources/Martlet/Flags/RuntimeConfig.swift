@@ -60,7 +60,8 @@ struct RuntimeConfig {
             } else if Self.otherVersions[parts[0]]?.contains(parts[1]) == true {
                 if entries[key] == true { unserved.append(key) }
             } else {
-                throw SettingError(Self.flag, "takes API versions of Kubernetes v1.36, not \"\(key)\"")
+                throw SettingError(
+                    Self.flag, "takes API versions of Kubernetes v\(KubernetesVersion.series), not \"\(key)\"")
             }
         }
     }

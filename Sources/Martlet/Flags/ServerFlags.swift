@@ -1,5 +1,6 @@
 import ArgumentParser
 import ByteText
+import Kubernetes
 
 /// The flags of every command that runs a control plane.
 struct ServerFlags: ParsableArguments {
@@ -28,7 +29,8 @@ struct ServerFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Kubernetes v1.36 feature gates: A=true,B=false. A gate that Martlet cannot change is rejected.",
+            "Kubernetes v\(KubernetesVersion.series) feature gates: A=true,B=false."
+                + " A gate that Martlet cannot change is rejected.",
             valueName: "list", visibility: .advanced(exceptIn: "dev")))
     var featureGates = ""
     @Option(

@@ -14,7 +14,7 @@ public struct NodeTemplate: Sendable {
     public var zones = 3
     /// Additional labels of each node.
     public var labels: [String: String] = [:]
-    public var kubeletVersion = "v1.36.0-martlet"
+    public var kubeletVersion: String = KubernetesVersion.tag + "-martlet"
     /// Write an event when a container starts or stops.
     public var recordsEvents = true
     /// Whether pods that a kubelet would not start wait or fail, unless they or their namespace specify otherwise.

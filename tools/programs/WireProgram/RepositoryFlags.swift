@@ -12,7 +12,10 @@ struct RepositoryFlags: ParsableArguments {
             "Path or URL of CustomResourceDefinitions, or of JSON schemas as GROUP/KIND_VERSION.json. Repeatable.",
             valueName: "path"))
     var schemas: [String] = []
-    @Option(help: ArgumentHelp("The cluster's version, from 1.33 to 1.37. (default: 1.36)", valueName: "version"))
+    @Option(
+        help: ArgumentHelp(
+            "The cluster's version, from 1.\(Target.minors.lowerBound) to 1.\(Target.minors.upperBound)."
+                + " (default: \(Target.standard.version))", valueName: "version"))
     var kubernetesVersion: String?
     @Option(help: ArgumentHelp("The cluster's feature gates, such as HPAScaleToZero=true.", valueName: "gates"))
     var featureGates: [String] = []

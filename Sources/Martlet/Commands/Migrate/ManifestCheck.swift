@@ -8,7 +8,7 @@ import Wire
 
 /// What would keep Martlet from starting with the flags in the static pod manifests of a control plane.
 struct ManifestCheck {
-    private static let versions: ClosedRange<Int> = 30...36
+    private static let versions: ClosedRange<Int> = 30...KubernetesVersion.minor
 
     private(set) var findings: [Finding] = []
     /// The flags of kube-apiserver that Martlet accepts; nil if no manifest has it.

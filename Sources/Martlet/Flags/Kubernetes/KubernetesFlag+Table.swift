@@ -1,3 +1,5 @@
+import Kubernetes
+
 extension KubernetesFlag {
     /// Every flag of kube-apiserver (A), kube-controller-manager (C) and kube-scheduler (S) v1.36, apart from `--help`
     /// and `--version`. An entry is `COMPONENTS TREATMENT: FLAGS`, and continues on indented lines. `?` marks a boolean,
@@ -16,11 +18,11 @@ extension KubernetesFlag {
             allow-metric-labels allow-metric-labels-manifest disabled-metrics http2-max-streams-per-connection
             log-flush-frequency log-json-info-buffer-size log-json-split-stream? log-text-info-buffer-size
             log-text-split-stream? permit-address-sharing? permit-port-sharing? show-hidden-metrics-for-version vmodule
-        ACS only 1.36|kube=1.36: emulated-version
+        ACS only \(KubernetesVersion.series)|kube=\(KubernetesVersion.series): emulated-version
         ACS only false: disable-http2-serving?
         ACS as false: contention-profiling? profiling?
         ACS rejected clients could use other curves: tls-curve-preferences
-        ACS rejected objects are stored as v1.36 stores them: min-compatibility-version
+        ACS rejected objects are stored as v\(KubernetesVersion.series) stores them: min-compatibility-version
         AC implemented: service-cluster-ip-range
         CS implemented:
             authentication-kubeconfig authorization-always-allow-paths, authorization-kubeconfig kubeconfig
@@ -100,6 +102,7 @@ extension KubernetesFlag {
             service-account-private-key-file terminated-pod-gc-threshold unhealthy-zone-threshold
             use-service-account-credentials?
         C no-effect:
+            allow-untagged-cloud? node-sync-period
             attach-detach-reconcile-sync-period cluster-name concurrent-cron-job-syncs concurrent-daemonset-syncs
             concurrent-deployment-syncs concurrent-device-taint-eviction-syncs concurrent-endpoint-syncs
             concurrent-ephemeralvolume-syncs concurrent-gc-syncs concurrent-horizontal-pod-autoscaler-syncs

@@ -1,4 +1,5 @@
 import Encodings
+import Kubernetes
 import Wire
 
 /// An OpenAPI document of the API, or of a part of it.
@@ -18,7 +19,7 @@ public enum OpenAPIDocument: Hashable, Sendable {
     case version3(path: String)
 
     /// The Kubernetes version of the API.
-    public static let version = "v1.36.0"
+    public static let version: String = KubernetesVersion.tag
 
     /// Returns the document, or nil if nothing is served below its path.
     ///

@@ -1,4 +1,5 @@
 import BuildInfo
+import Kubernetes
 import Wire
 
 /// The response of `/version`.
@@ -12,7 +13,7 @@ public struct VersionInfo: Hashable, Sendable {
     public var platform: String
 
     public init(
-        gitVersion: String = "v1.36.0+martlet", gitCommit: String = Self.gitCommit,
+        gitVersion: String = Self.gitVersion, gitCommit: String = Self.gitCommit,
         buildDate: String = "1970-01-01T00:00:00Z", platform: String = Self.platform
     ) {
         self.gitVersion = gitVersion
@@ -20,6 +21,8 @@ public struct VersionInfo: Hashable, Sendable {
         self.buildDate = buildDate
         self.platform = platform
     }
+
+    public static var gitVersion: String { KubernetesVersion.tag + "+martlet" }
 
     /// The commit of Martlet that this program was built from.
     public static var gitCommit: String { Build.current.commitHash }

@@ -1,4 +1,5 @@
 import ByteText
+internal import Kubernetes
 
 /// A level of the Pod Security Standards, from the least to the most strict.
 public enum SecurityLevel: String, CaseIterable, Comparable, Sendable {
@@ -15,7 +16,7 @@ public enum StandardVersion: Hashable, Sendable {
     case minor(Int)
 
     /// The newest version of Kubernetes whose checks are there.
-    public static let newestMinor = 36
+    public static let newestMinor: Int = KubernetesVersion.minor
 
     /// Parses `latest` or `v1.25`; nil for other texts.
     public init?(_ text: String) {

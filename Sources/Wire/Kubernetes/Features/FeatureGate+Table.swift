@@ -1,6 +1,8 @@
 extension FeatureGate {
-    /// The gates of v1.36 with stage and default, and what a change does: see ``Effect``. Without a word, the feature
-    /// can't be changed.
+    /// A row has a gate's stage and default in the served version, and what a change does: see ``Effect``. Without that
+    /// word, the feature can't be changed.
+    ///
+    /// A gate that decides about a kind, a field or a rule has its ``GateHistory`` in place of stage and default.
     ///
     /// - Source: pkg/features/kube_features.go, and the gates of apiserver, apiextensions-apiserver, client-go,
     ///   component-base and controller-manager.
@@ -21,6 +23,7 @@ extension FeatureGate {
         APIServerTracing stable on locked
         APIServingWithRoutine alpha off elsewhere
         AtomicFIFO beta on elsewhere
+        AtomicWriteVolumeUserFields 37:alpha
         AuthorizeNodeWithSelectors stable on locked
         AuthorizePodWebsocketUpgradeCreatePermission beta on
         AuthorizeWithSelectors stable on locked
@@ -34,28 +37,29 @@ extension FeatureGate {
         ClientsPreferCBOR alpha off elsewhere
         CloudControllerManagerWatchBasedRoutesReconciliation alpha off elsewhere
         CloudControllerManagerWebhook alpha off elsewhere
-        ClusterTrustBundle beta off
-        ClusterTrustBundleProjection beta off
+        ClusterTrustBundle 33:betaOff 37:stable
+        ClusterTrustBundleProjection 33:betaOff 37:stable
         ComponentFlagz beta on
         ComponentStatusz beta on
+        CompositePodGroup 37:alpha
         ConcurrentWatchObjectDecode beta off elsewhere
         ConsistentListFromCache stable on locked
         ConstrainedImpersonation beta on
         ContainerCheckpoint beta on elsewhere
-        ContainerRestartRules beta on switch
-        ContainerStopSignals alpha off switch
+        ContainerRestartRules switch 34:alpha 35:beta
+        ContainerStopSignals switch 33:alpha
         ContextualLogging beta on elsewhere
         ControllerManagerReleaseLeaderElectionLockOnExit alpha off elsewhere
-        CoordinatedLeaderElection beta off
+        CoordinatedLeaderElection 33:betaOff
         CPUCFSQuotaPeriod stable on elsewhere
         CPUManagerPolicyAlphaOptions alpha off elsewhere
         CPUManagerPolicyBetaOptions beta on elsewhere
         CPUManagerPolicyOptions stable on locked
-        CRDObservedGenerationTracking beta on switch
+        CRDObservedGenerationTracking switch 35:betaOff 36:beta
         CRDValidationRatcheting stable on locked
         CRIListStreaming alpha off elsewhere
-        CrossNamespaceVolumeDataSource alpha off switch
-        CSIServiceAccountTokenSecrets stable on locked
+        CrossNamespaceVolumeDataSource switch 33:alpha
+        CSIServiceAccountTokenSecrets 35:beta 36:locked
         CSIVolumeHealth alpha off elsewhere
         CustomResourceFieldSelectors stable on locked
         DeclarativeValidation stable on locked
@@ -66,49 +70,58 @@ extension FeatureGate {
         DisableAllocatorDualWrite stable on locked
         DisableCPUQuotaWithExclusiveCPUs deprecated on elsewhere
         DisableNodeKubeProxyVersion deprecated on locked
-        DRAAdminAccess stable on locked
-        DRAConsumableCapacity beta on switch
-        DRADeviceBindingConditions beta on switch
-        DRADeviceTaintRules beta off
-        DRADeviceTaints beta on switch
-        DRAExtendedResource beta on switch
-        DRAListTypeAttributes alpha off
-        DRANodeAllocatableResources alpha off
-        DRAPartitionableDevices beta on switch
-        DRAPrioritizedList stable on switch
-        DRAResourceClaimDeviceStatus beta on switch
-        DRAResourceClaimGranularStatusAuthorization beta on switch
-        DRAResourcePoolStatus alpha off
+        DRAAdminAccess 33:alpha 34:beta 36:locked
+        DRAConsumableCapacity switch 34:alpha 36:beta
+        DRADerivedAttributes 37:alpha
+        DRADeviceBindingConditions switch 34:alpha 36:beta
+        DRADeviceCompatibilityGroups 37:alpha
+        DRADeviceTaintRules 35:alpha 36:betaOff 37:stable
+        DRADeviceTaints switch 33:alpha 36:beta 37:stable
+        DRAExtendedResource switch 34:alpha 36:beta 37:locked
+        DRAListTypeAttributes 36:alpha
+        DRANodeAllocatableResources 36:alpha
+        DRAOptionalNodeOperations 37:alpha
+        DRAPartitionableDevices switch 33:alpha 36:beta
+        DRAPartitionableDevicesType 37:alpha
+        DRAPrioritizedList switch 33:alpha 34:beta 36:stable 37:locked
+        DRAResourceClaimDeviceStatus switch 33:beta 37:locked
+        DRAResourceClaimGranularStatusAuthorization switch 36:beta
+        DRAResourcePoolStatus 36:alpha
         DRASchedulerFilterTimeout beta on elsewhere
-        DRAWorkloadResourceClaims alpha off switch
-        DynamicResourceAllocation stable on locked
-        EnvFiles beta on switch
+        DRAWorkloadResourceClaims switch 36:alpha 37:betaOff
+        DynamicResourceAllocation 33:betaOff 34:stable 35:locked
+        EmptyDirVolumeMode 37:alpha
+        EnvFiles switch 34:alpha 35:beta
         EventedPLEG alpha off elsewhere
+        EvictionRequestAPI 37:alpha
         ExecProbeTimeout stable on locked
         ExtendWebSocketsToKubelet beta on
         ExternalServiceAccountTokenSigner stable on locked
-        GangScheduling alpha off switch
-        GenericWorkload alpha off switch
+        GangScheduling switch 35:alpha
+        GenericWorkload switch 35:alpha 37:betaOff
         GitRepoVolumeDriver deprecated off locked
         GracefulNodeShutdown beta on elsewhere
         GracefulNodeShutdownBasedOnPodPriority beta on elsewhere
-        HostnameOverride beta on switch
-        HPAConfigurableTolerance beta on switch
-        HPAScaleToZero alpha off
+        GRPCContainerProbeTLS 37:alpha
+        H2CContainerProbe 37:alpha
+        HostnameOverride switch 34:alpha 35:beta 37:locked
+        HPAConfigurableTolerance switch 33:alpha 35:beta 37:locked
+        HPAScaleToZero 33:alpha 37:beta
         ImageMaximumGCAge stable on locked
-        ImageVolume stable on locked
-        ImageVolumeWithDigest alpha off switch
+        ImageVolume 33:betaOff 35:beta 36:locked
+        ImageVolumeWithDigest switch 35:alpha
         InformerResourceVersion stable on elsewhere
         InOrderInformers stable on locked
         InOrderInformersBatchProcess beta on elsewhere
-        InPlacePodLevelResourcesVerticalScaling beta on switch
-        InPlacePodVerticalScaling stable on locked
+        InPlacePodLevelResourcesVerticalScaling switch 35:alpha 36:beta
+        InPlacePodVerticalScaling 33:beta 35:locked
         InPlacePodVerticalScalingExclusiveCPUs alpha off elsewhere
         InPlacePodVerticalScalingExclusiveMemory alpha off elsewhere
         InPlacePodVerticalScalingInitContainers beta on
+        InPlacePodVerticalScalingSchedulerPreemption 37:alpha
         JobBackoffLimitPerIndex stable on locked
-        JobManagedBy stable on locked
-        JobPodReplacementPolicy stable on locked
+        JobManagedBy 33:beta 35:locked
+        JobPodReplacementPolicy 33:beta 34:locked
         JobSuccessPolicy stable on locked
         KMSv1 deprecated off
         KubeletCgroupDriverFromCRI stable on locked
@@ -131,16 +144,16 @@ extension FeatureGate {
         LoggingBetaOptions beta on elsewhere
         ManifestBasedAdmissionControlConfig alpha off
         MatchLabelKeysInPodAffinity stable on locked
-        MatchLabelKeysInPodTopologySpread beta on switch
-        MatchLabelKeysInPodTopologySpreadSelectorMerge beta on switch
-        MaxUnavailableStatefulSet beta off
+        MatchLabelKeysInPodTopologySpread switch 33:beta
+        MatchLabelKeysInPodTopologySpreadSelectorMerge switch 34:beta
+        MaxUnavailableStatefulSet 33:alpha 35:betaOff 37:beta
         MemoryQoS alpha off elsewhere
         MultiCIDRServiceAllocator stable on locked
-        MutableCSINodeAllocatableCount stable on locked
-        MutablePodResourcesForSuspendedJobs beta on
-        MutablePVNodeAffinity alpha off
+        MutableCSINodeAllocatableCount 33:alpha 34:betaOff 35:beta 36:locked
+        MutablePodResourcesForSuspendedJobs 35:alpha 36:beta
+        MutablePVNodeAffinity 35:alpha
         MutableSchedulingDirectivesForSuspendedJobs beta on
-        MutatingAdmissionPolicy stable on
+        MutatingAdmissionPolicy 33:alpha 34:betaOff 36:stable
         NativeHistograms alpha off elsewhere
         NFTablesProxyMode stable on locked
         NodeDeclaredFeatures beta on
@@ -154,10 +167,10 @@ extension FeatureGate {
         PersistentVolumeClaimUnusedSinceTime alpha off
         PLEGOnDemandRelist beta on elsewhere
         PodAndContainerStatsFromCRI alpha off elsewhere
-        PodCertificateRequest beta off
+        PodCertificateRequest 34:alpha 35:betaOff 37:stable
         PodDeletionCost beta on
         PodLevelResourceManagers alpha off elsewhere
-        PodLevelResources beta on switch
+        PodLevelResources switch 33:alpha 34:beta
         PodLifecycleSleepAction stable on locked
         PodLifecycleSleepActionAllowZero stable on locked
         PodLogsQuerySplitStreams alpha off
@@ -167,23 +180,23 @@ extension FeatureGate {
         PodSchedulingReadiness stable on locked
         PodTopologyLabelsAdmission beta on
         PortForwardWebsockets beta on
-        PreferSameTrafficDistribution stable on locked
+        PreferSameTrafficDistribution 33:alpha 34:beta 35:locked
         PreventStaticPodAPIReferences beta on
-        ProcMountType stable on locked
+        ProcMountType 33:beta 36:locked
         QOSReserved alpha off elsewhere
         RecoverVolumeExpansionFailure stable on locked
         RecursiveReadOnlyMounts stable on locked
         ReduceDefaultCrashLoopBackOffDecay alpha off elsewhere
         RelaxedDNSSearchValidation stable on locked
         RelaxedEnvironmentVariableValidation stable on locked
-        RelaxedServiceNameValidation beta on
+        RelaxedServiceNameValidation 34:alpha 36:beta 37:locked
         ReloadKubeletClientCAFile beta on elsewhere
         ReloadKubeletServerCertificateFile beta on elsewhere
         RemoteRequestHeaderUID beta on
         ResilientWatchCacheInitialization stable on locked
-        ResourceHealthStatus beta on switch
-        ResourceHealthStatusMessage beta on switch
-        RestartAllContainersOnContainerExits beta on switch
+        ResourceHealthStatus switch 33:alpha 36:beta
+        ResourceHealthStatusMessage switch 36:beta
+        RestartAllContainersOnContainerExits switch 35:alpha 36:beta
         RetryGenerateName stable on locked
         RotateKubeletServerCertificate beta on elsewhere
         RuntimeClassInImageCriAPI alpha off elsewhere
@@ -191,9 +204,9 @@ extension FeatureGate {
         SchedulerAsyncPreemption beta on elsewhere
         SchedulerPopFromBackoffQ beta on elsewhere
         SchedulerQueueingHints stable on locked
-        SELinuxChangePolicy stable on locked
-        SELinuxMount beta off
-        SELinuxMountReadWriteOncePod stable on locked
+        SELinuxChangePolicy 33:beta 36:locked
+        SELinuxMount 33:betaOff 37:stable
+        SELinuxMountReadWriteOncePod 33:beta 36:locked
         SeparateCacheWatchRPC deprecated off locked
         SeparateTaintEvictionController stable on locked
         ServiceAccountNodeAudienceRestriction beta on
@@ -209,23 +222,24 @@ extension FeatureGate {
         StaleControllerConsistencyJob beta on elsewhere
         StaleControllerConsistencyReplicaSet beta on elsewhere
         StaleControllerConsistencyStatefulSet beta on elsewhere
+        StatefulSetRecreateStrategy 37:alpha
         StatefulSetSemanticRevisionComparison beta on
         StorageCapacityScoring alpha off
         StorageNamespaceIndex deprecated on elsewhere
-        StorageVersionAPI alpha off
+        StorageVersionAPI 33:alpha
         StorageVersionHash beta on
-        StorageVersionMigrator beta off switch
+        StorageVersionMigrator switch 33:alpha 35:betaOff 37:stable
         StreamingCollectionEncodingToJSON stable on locked
         StreamingCollectionEncodingToProtobuf stable on locked
-        StrictIPCIDRValidation beta on
+        StrictIPCIDRValidation 33:alpha 36:beta
         StructuredAuthenticationConfiguration stable on locked
         StructuredAuthenticationConfigurationEgressSelector beta on
         StructuredAuthenticationConfigurationJWKSMetrics beta on
-        SupplementalGroupsPolicy stable on locked
+        SupplementalGroupsPolicy 33:beta 35:locked
         SystemdWatchdog stable on locked
-        TaintTolerationComparisonOperators alpha off
+        TaintTolerationComparisonOperators 35:alpha
         TokenRequestServiceAccountUIDValidation beta on
-        TopologyAwareWorkloadScheduling alpha off switch
+        TopologyAwareWorkloadScheduling switch 36:alpha
         TopologyManagerPolicyAlphaOptions alpha off elsewhere
         TopologyManagerPolicyBetaOptions beta on elsewhere
         TopologyManagerPolicyOptions stable on locked
@@ -233,10 +247,11 @@ extension FeatureGate {
         UnauthenticatedHTTP2DOSMitigation beta on
         UnknownVersionInteroperabilityProxy beta on elsewhere
         UnlockWhileProcessingFIFO beta on elsewhere
-        UserNamespacesHostNetworkSupport alpha off
-        UserNamespacesSupport stable on locked
-        VolumeAttributesClass stable on locked
-        VolumeLimitScaling alpha off
+        UserNamespacesHostNetworkSupport 35:alpha
+        UserNamespacesSupport 33:beta 36:locked
+        VolumeAttributesClass 33:betaOff 34:stable 36:locked
+        VolumeBindMountOptions 37:alpha
+        VolumeLimitScaling 35:alpha 37:beta
         WatchCacheInitializationPostStartHook beta on elsewhere
         WatchList beta on
         WatchListClient beta on elsewhere
@@ -245,8 +260,8 @@ extension FeatureGate {
         WindowsHostNetwork deprecated off elsewhere
         WinDSR stable on locked
         WinOverlay stable on locked
-        WorkloadAwarePreemption alpha off switch
-        WorkloadWithJob alpha off switch
+        WorkloadAwarePreemption switch 36:alpha
+        WorkloadWithJob switch 36:alpha
         """
 
     /// Which features need others to be on. Locked ones are left out: they are.

@@ -23,8 +23,21 @@ public struct FeatureGate: Sendable {
     /// The features that must be on if this one is.
     public var needs: [String] { Self.needs[name] ?? [] }
 
-    private init(_ row: Substring) {
-        let words = row.split(separator: " ")
+    /// Returns nil for a gate that the served version does not have.
+    private init?(_ row: Substring) {
+        var words = row.split(separator: " ")
+        if let history = GateHistory(words) {
+            let state: [Substring]
+            switch history.stage(in: KubernetesVersion.minor) {
+            case nil: return nil
+            case .alpha: state = ["alpha", "off"]
+            case .betaOff: state = ["beta", "off"]
+            case .beta: state = ["beta", "on"]
+            case .stable: state = ["stable", "on"]
+            case .locked: state = ["stable", "on", "locked"]
+            }
+            words = [words[0]] + state + words.dropFirst().filter { !$0.contains(":") }
+        }
         guard let stage = Stage(rawValue: String(words[1])),
             let effect = words.count > 3 ? Effect(rawValue: String(words[3])) : Effect.none
         else { preconditionFailure("a row of the feature gates is wrong: \(row)") }
@@ -33,7 +46,7 @@ public struct FeatureGate: Sendable {
     }
 
     /// All gates, by name.
-    public static let all = table.split(separator: "\n").map(Self.init)
+    public static let all = table.split(separator: "\n").compactMap(Self.init)
     fileprivate static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 
     /// - Parameter name: Case matters.

@@ -18,7 +18,7 @@ package struct Target: Sendable {
     private var given: [String: Bool] = [:]
 
     /// The version that the server implements, with its defaults.
-    package static let standard: Target = Target(minor: 36)
+    package static let standard: Target = Target(minor: KubernetesVersion.minor)
     package static let minors: ClosedRange<Int> = 33...37
 
     private init(minor: Int) { version = Version(minor: minor) }
