@@ -154,6 +154,10 @@ struct KubeletMetricsTests {
         #expect(try await world.ask(.get("\(Self.metrics)/nodes/n2")).status == 404)
         answers.withLock { $0 = [:] }
         _ = try await world.server.readKubeletMetrics()
+        #expect(try await isDiscovered(world))
+        #expect(try await world.must(.get("\(Self.metrics)/nodes")).each("metadata.name").isEmpty)
+        for name in ["n1", "n2"] { try await world.must(.delete("/api/v1/nodes/\(name)")) }
+        _ = try await world.server.readKubeletMetrics()
         #expect(try await !isDiscovered(world))
     }
 

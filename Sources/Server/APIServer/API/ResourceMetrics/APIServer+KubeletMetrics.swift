@@ -41,7 +41,7 @@ extension APIServer {
     func readKubeletMetrics(simulatesNodes: Bool = false) async throws(APIError) -> [String: String] {
         let type = MetricsV1beta1.NodeMetrics.messageType
         guard registry.resources.current.remote[apiVersion: type.apiVersion] == nil else {
-            record([:], hasSimulated: true)
+            record([:], hasSimulated: true, hasKubelets: false)
             return [:]
         }
         var (servers, failures, hasSimulated) = ([String: RemoteServer](), [String: String](), simulatesNodes)
@@ -77,15 +77,16 @@ extension APIServer {
                 askNext()
             }
         }
-        record(answers, hasSimulated: hasSimulated)
+        record(answers, hasSimulated: hasSimulated, hasKubelets: !servers.isEmpty)
         return failures
     }
 
     /// Without nodes that report, there is no API of metrics in discovery, so that clients say what is missing.
-    private func record(_ answers: [String: KubeletMetrics], hasSimulated: Bool) {
+    /// A failed scrape does not remove it.
+    private func record(_ answers: [String: KubeletMetrics], hasSimulated: Bool, hasKubelets: Bool) {
         _ = registry.resources.change { catalog in
             catalog.usage.record(answers)
-            catalog.showsMetrics = hasSimulated || !answers.isEmpty
+            catalog.showsMetrics = hasSimulated || !answers.isEmpty || (hasKubelets && catalog.showsMetrics)
             return true
         }
     }
