@@ -74,6 +74,8 @@ struct ControllerFlags: ParsableArguments {
             "IPv4 CIDR for Services of type LoadBalancer, such as 192.0.2.0/24. Default with simulated nodes:"
                 + " \(Self.simulatedLoadBalancers)."))
     var loadBalancerCidr: String?
+    @Option(help: "Whether Services of type LoadBalancer get the addresses of the nodes.")
+    var nodeLoadBalancers: Bool = false
 
     static let defaultNames = "*,bootstrap-signer-controller,token-cleaner-controller"
     /// Part of the network of simulated nodes that none of them uses.
@@ -113,6 +115,12 @@ struct ControllerFlags: ParsableArguments {
             throw SettingError("--configure-cloud-routes", "needs --allocate-node-cidrs and --cluster-cidr")
         }
         let balancers = try Self.range(loadBalancerCidr, "--load-balancer-cidr")
+        if nodeLoadBalancers, balancers != nil || hasSimulatedNodes || cloudProvider == "external" {
+            throw SettingError(
+                "--node-load-balancers", "is not for --load-balancer-cidr, --cloud-provider=external or simulated nodes"
+            )
+        }
+        settings.hasNodeLoadBalancers = nodeLoadBalancers && runsCloud
         switch cloudProvider {
         case nil, "":
             let simulated = hasSimulatedNodes ? IPv4Range(Self.simulatedLoadBalancers) : nil

@@ -37,7 +37,10 @@ package struct DoctorReport: Sendable {
         }
         findings += cluster.encryptionFindings.merged.map { (check: "encryption", finding: $0) }
         findings += cluster.controllerFindings.merged.map { (check: "controllers", finding: $0) }
-        findings += cluster.networkFindings.merged.map { (check: "network", finding: $0) }
+        findings += (cluster.networkFindings + cluster.nodes.networkFindings).merged.map {
+            (check: "network", finding: $0)
+        }
+        findings += cluster.nodes.volumeFindings.map { (check: "volumes", finding: $0) }
         self.findings = findings + cluster.unreadableFindings.merged.map { (check: "objects", finding: $0) }
         largestResources = cluster.largestResources
     }

@@ -10,7 +10,8 @@ struct SharedSettings: Sendable {
         "allocate-node-cidrs", "anonymous-auth", "authorization-mode", "cloud-provider", "cluster-cidr",
         "control-plane-endpoint", "default-not-ready-toleration-seconds", "default-unreachable-toleration-seconds",
         "enable-bootstrap-token-auth", "etcd-compaction-interval", "event-ttl", "load-balancer-cidr",
-        "node-cidr-mask-size", "oidc-client-id", "oidc-groups-claim", "oidc-groups-prefix", "oidc-issuer-url",
+        "node-cidr-mask-size", "node-load-balancers", "oidc-client-id", "oidc-groups-claim", "oidc-groups-prefix",
+        "oidc-issuer-url",
         "oidc-username-claim", "oidc-username-prefix", "quota-backend-bytes", "service-account-issuer",
         "service-account-max-token-expiration", "service-cluster-ip-range", "service-node-port-range",
     ]

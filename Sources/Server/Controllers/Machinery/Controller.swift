@@ -78,6 +78,8 @@ public struct ControllerSettings: Sendable {
     public var cloud: (any CloudProvider)?
     /// Whether the cloud needs a route to each node's pods.
     public var hasCloudRoutes = false
+    /// Whether Services of type LoadBalancer get the addresses of the nodes.
+    public var hasNodeLoadBalancers: Bool = false
     /// Whether Services keep a load balancer address that they have, as in a copy of another cluster.
     public var keepsLoadBalancers = false
     /// Whether ``HostPathProvisioner`` stands in for the provisioners of all storage classes.

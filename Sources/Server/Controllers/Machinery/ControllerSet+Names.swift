@@ -52,7 +52,8 @@ extension ControllerSet {
         NamedControllers("node-lifecycle-controller", alias: "nodelifecycle", NodeController.self),
         NamedControllers("taint-eviction-controller", TaintEviction.self),
         NamedControllers("device-taint-eviction-controller", DeviceTaintEviction.self),
-        NamedControllers("service-lb-controller", alias: "service", LoadBalancerController.self),
+        NamedControllers(
+            "service-lb-controller", alias: "service", LoadBalancerController.self, NodeLoadBalancerController.self),
         NamedControllers("node-route-controller", alias: "route", RouteController.self),
         NamedControllers("cloud-node-controller", alias: "cloud-node", CloudNodeController.self),
         NamedControllers("cloud-node-lifecycle-controller", alias: "cloud-node-lifecycle", CloudNodeLifecycle.self),

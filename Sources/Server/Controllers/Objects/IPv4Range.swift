@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 /// An `AddressRange` of IPv4 addresses, such as `192.0.2.0/24`, whose hosts are numbered for allocation.
 public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
@@ -16,7 +16,7 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
 
     private init(first: UInt32, bits: Int) { (self.first, self.bits) = (first, bits) }
 
-    var range: AddressRange { AddressRange(address: IPAddress(ipv4: first), prefixLength: bits) }
+    package var range: AddressRange { AddressRange(address: IPAddress(ipv4: first), prefixLength: bits) }
 
     public var description: String { range.description }
 
@@ -47,7 +47,7 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
     /// The number of parts with the prefix length `bits`.
     func partCount(bits: Int) -> Int { bits < self.bits ? 0 : 1 << (bits - self.bits) }
 
-    func contains(_ other: IPv4Range) -> Bool {
+    package func contains(_ other: IPv4Range) -> Bool {
         other.bits >= bits && range.contains(other.range.address)
     }
 }

@@ -21,6 +21,8 @@ struct ObservedClaim: Sendable {
     var waitingPods: [String] = []
     /// False if claims only bind to existing volumes.
     var mayProvision: Bool = true
+    /// Only for the built-in provisioner.
+    var place: HostPathProvisioner.Place = .anywhere
 
     func plan() throws(APIError) -> [Write] {
         let annotations = CSIMigration.update(claim.metadata.annotations)
@@ -120,7 +122,7 @@ struct ObservedClaim: Sendable {
             return [warn("ProvisioningFailed", "no volume plugin matched name: \(provisioner)")]
         }
         let isOurs = provisioner == HostPathProvisioner.name
-        if isOurs, let refusal = HostPathProvisioner.refusal(claim, storageClass) {
+        if isOurs, let refusal = HostPathProvisioner.refusal(claim, storageClass, place) {
             return [warn("ProvisioningFailed", refusal)]
         }
         if claim.metadata.annotations[VolumeAnnotation.provisioner] != provisioner {
@@ -130,7 +132,13 @@ struct ObservedClaim: Sendable {
             return [.update(changed.tree, isOurs ? [] : [waiting(for: provisioner)])]
         }
         guard isOurs else { return [] }
-        let volume = HostPathProvisioner.volume(for: claim, storageClass)
+        if case .missingNode(let node) = place {
+            // The scheduler then selects another one.
+            var changed = claim
+            changed.metadata.annotations[VolumeAnnotation.selectedNode] = nil
+            return [.update(changed.tree, [note(.warning, "ProvisioningFailed", "node \"\(node)\" not found")])]
+        }
+        let volume = HostPathProvisioner.volume(for: claim, storageClass, place)
         return [
             .create(volume.tree),
             announce(

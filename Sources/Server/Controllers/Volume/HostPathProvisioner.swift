@@ -1,20 +1,56 @@
 import APIClient
+import ByteText
 import Kubernetes
 import Wire
 
-/// Creates volumes without a storage system: each is a directory of the node. Simulated nodes run no containers and
-/// never read the directory, so a pod with such a volume fits on every node.
+/// Creates volumes without a storage system. On a real node, a volume is a ``VolumeDirectory``. Simulated nodes never
+/// read a volume, so theirs fit on every node.
 public enum HostPathProvisioner {
     /// The provisioner name in storage classes that use this provisioner.
     public static let name = "martlet.dev/host-path"
-    private static let directory = "/var/lib/martlet/volumes"
+    private static let simulatedDirectory: String = "/var/lib/martlet/volumes"
+
+    /// Where a new volume goes.
+    enum Place: Sendable {
+        /// The cluster's nodes are simulated, or it has none.
+        case anywhere
+        case node(CoreV1.Node)
+        /// The scheduler has selected a node that does not exist.
+        case missingNode(String)
+        /// The class allows no node.
+        case nowhere
+    }
+
+    /// Chooses among real nodes for a claim that does not wait for a pod. The same claim gets the same node.
+    static func place(
+        _ claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass, among nodes: [CoreV1.Node]
+    ) -> Place {
+        let allowed: [CoreV1.Node] = nodes.filter { node in
+            storageClass.allowedTopologies.isEmpty
+                || storageClass.allowedTopologies.contains { term in
+                    term.matchLabelExpressions.allSatisfy {
+                        node.metadata.label($0.key).map($0.values.contains) == true
+                    }
+                }
+        }
+        let usable: [CoreV1.Node] = allowed.filter { node in
+            node.spec.taints.allSatisfy { $0.effect == "PreferNoSchedule" } && !node.spec.unschedulable
+        }
+        let candidates = (usable.isEmpty ? allowed : usable).sorted { $0.metadata.name < $1.metadata.name }
+        guard !candidates.isEmpty else { return .nowhere }
+        return .node(candidates[claim.metadata.uid.utf8.reduce(0) { $0 + Int($1) } % candidates.count])
+    }
 
     static func volumeName(for claim: CoreV1.PersistentVolumeClaim) -> String { "pvc-\(claim.metadata.uid)" }
 
     /// Returns the reason why no volume can be created for a claim; nil if one can.
     static func refusal(
-        _ claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass
+        _ claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass, _ place: Place
     ) -> String? {
+        if case .nowhere = place { return "no node matches the allowedTopologies of the StorageClass" }
+        if case .node = place, claim.spec.volumeMode == "Block" {
+            return "\(name) creates directories, not block devices: use the volumeMode Filesystem"
+        }
         if claim.spec.dataSource != nil || claim.spec.dataSourceRef != nil {
             return "plugin \"\(name)\" is not a CSI plugin. Only CSI plugin can provision a claim with a datasource"
         }
@@ -26,7 +62,7 @@ public enum HostPathProvisioner {
 
     /// Returns a volume of the requested size, bound to the claim.
     static func volume(
-        for claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass
+        for claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass, _ place: Place
     ) -> CoreV1.PersistentVolume {
         CoreV1.PersistentVolume {
             let name = volumeName(for: claim)
@@ -41,8 +77,9 @@ public enum HostPathProvisioner {
             $0.spec.storageClassName = storageClass.metadata.name
             $0.spec.persistentVolumeReclaimPolicy = storageClass.reclaimPolicy ?? "Delete"
             $0.spec.claimRef = CoreV1.ObjectReference(to: claim.tree)
+            if case .node(let node) = place { return VolumeDirectory.assign(to: &$0, on: node) }
             $0.spec.persistentVolumeSource.hostPath = CoreV1.HostPathVolumeSource {
-                $0.path = "\(directory)/\(name)"
+                $0.path = "\(simulatedDirectory)/\(name)"
                 $0.type = "DirectoryOrCreate"
             }
         }

@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import ByteText
 import Kubernetes
 import Wire
 
@@ -17,6 +18,11 @@ public struct VolumeBinder: Controller {
     private let volumes: Informer
     private let classes: Informer
     private let pods: Informer
+    private let nodes: Informer
+
+    private static let simulatedNode: ObjectIndex = ObjectIndex(
+        "simulated-node", reading: ObjectFields("metadata.annotations", of: CoreV1.Node.messageType)
+    ) { CoreV1.Node($0)?.isSimulated == true ? [""] : [] }
 
     /// Volumes without a claim, by the name of their class.
     private static let freeVolume = ObjectIndex("free-volume") { object in
@@ -38,8 +44,12 @@ public struct VolumeBinder: Controller {
         volumes = context.informers.informer(
             CoreV1.PersistentVolume.messageType, Self.freeVolume, Self.claimedVolume)
         classes = context.informers.informer(StorageV1.StorageClass.messageType)
-        pods = context.informers.informer(CoreV1.Pod.messageType)
+        pods = context.informers.informer(CoreV1.Pod.messageType, .namespace)
+        nodes = context.informers.informer(CoreV1.Node.messageType, Self.simulatedNode)
         loop.reconciles(claims).reconciles(volumes)
+        loop.ignoresUpdates(of: CoreV1.Node.self) {
+            $0.isSimulated == $1.isSimulated && $0.metadata.labels == $1.metadata.labels
+        }
         loop.watches(pods, only: .podsWithStorage) { change in
             // A claim's event names the pods that it waits for.
             guard change.old == nil, let pod = CoreV1.Pod(change.object), pod.spec.nodeName.isEmpty else { return [] }
@@ -50,22 +60,26 @@ public struct VolumeBinder: Controller {
 
     public func run() async {
         await loop.run { key throws(APIError) in
-            let decision =
-                key.namespace.isEmpty ? try await planVolume(key) : Decision(writes: try await planClaim(key))
+            let decision = key.namespace.isEmpty ? try await planVolume(key) : try await planClaim(key)
             return try await writer.perform(decision)
         }
     }
 
-    private func planClaim(_ key: ObjectKey) async throws(APIError) -> [Write] {
-        guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else { return [] }
+    private func planClaim(_ key: ObjectKey) async throws(APIError) -> Decision {
+        guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else { return Decision() }
         let className = claim.storageClass ?? ""
         var observed = ObservedClaim(claim: claim)
         observed.mayProvision = context.settings.provisionsVolumes
         if claim.spec.volumeName.isEmpty {
+            let reserved = volumes.views(CoreV1.PersistentVolume.self, Self.claimedVolume, key.description)
+            if let delay = reserved.compactMap({ VolumeDirectory($0)?.bindingDelay(now: context.time.now) }).max() {
+                return Decision(requeueAfter: delay)
+            }
             observed.storageClass = storageClass(className)
-            observed.volumes =
-                volumes.views(CoreV1.PersistentVolume.self, Self.freeVolume, className)
-                + volumes.views(CoreV1.PersistentVolume.self, Self.claimedVolume, key.description)
+            observed.volumes = volumes.views(CoreV1.PersistentVolume.self, Self.freeVolume, className) + reserved
+            if let found = observed.storageClass, found.provisioner == HostPathProvisioner.name {
+                observed.place = place(of: claim, found)
+            }
             if claim.storageClass == nil {
                 observed.defaultClass =
                     classes.objects().compactMap { StorageV1.StorageClass($0) }
@@ -78,7 +92,20 @@ public struct VolumeBinder: Controller {
             observed.named = volumes.view(
                 CoreV1.PersistentVolume.self, ObjectKey(name: claim.spec.volumeName))
         }
-        return try observed.plan()
+        return Decision(writes: try observed.plan())
+    }
+
+    private func place(
+        of claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass
+    ) -> HostPathProvisioner.Place {
+        let selected: String? = claim.metadata.annotation(VolumeAnnotation.selectedNode)
+        if let node = selected.flatMap({ nodes.view(CoreV1.Node.self, ObjectKey(name: $0)) }) {
+            return node.isSimulated ? .anywhere : .node(node)
+        }
+        if selected == nil, storageClass.volumeBindingMode == "WaitForFirstConsumer" { return .anywhere }
+        guard !nodes.hasValues(Self.simulatedNode), nodes.count > 0 else { return .anywhere }
+        if let selected { return .missingNode(selected) }
+        return HostPathProvisioner.place(claim, storageClass, among: nodes.objects().compactMap { CoreV1.Node($0) })
     }
 
     private func storageClass(_ name: String) -> StorageV1.StorageClass? {
@@ -111,7 +138,23 @@ public struct VolumeBinder: Controller {
         let claim = try await claim(of: volume)
         let isRecycled = volume.spec.persistentVolumeReclaimPolicy == "Recycle"
         let recycler = isRecycled ? pods.view(CoreV1.Pod.self, VolumeRecycler.podKey(key.name)) : nil
-        return ObservedVolume(volume: volume, claim: claim, recycler: recycler, now: context.time.now).plan()
+        return ObservedVolume(
+            volume: volume, claim: claim, recycler: recycler, now: context.time.now,
+            directory: VolumeDirectory(volume).map(observe)
+        ).plan()
+    }
+
+    private func observe(_ directory: VolumeDirectory) -> ObservedDirectory {
+        let node: CoreV1.Node? = nodes.view(CoreV1.Node.self, ObjectKey(name: directory.node))
+        return ObservedDirectory(
+            directory: directory, node: node.map { $0.isSimulated ? .simulated : .real } ?? .missing,
+            pod: pods.view(CoreV1.Pod.self, directory.podKey), now: context.time.now,
+            hasDiskPressure: node?.condition("DiskPressure")?.status == "True",
+            podsOnNode: { [pods] in
+                pods.objects(.namespace, directory.podKey.namespace) {
+                    CoreV1.Pod($0).map(directory.isWorkingOnNode) == true
+                }.count
+            })
     }
 
     /// The claim that a volume refers to, if its uid still matches.

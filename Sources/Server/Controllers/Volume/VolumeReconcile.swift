@@ -10,8 +10,22 @@ struct ObservedVolume: Sendable {
     /// The pod that empties the volume, if it exists.
     var recycler: CoreV1.Pod?
     var now: Timestamp
+    /// Nil unless the built-in provisioner has put the volume on a real node.
+    var directory: ObservedDirectory?
 
     func plan() -> Decision {
+        let decision: Decision = planPhase()
+        guard decision.writes.isEmpty, let directory else { return decision }
+        return isReclaimed ? directory.delete() : directory.keep()
+    }
+
+    /// Whether the volume's claim is gone or has another volume, and the policy deletes its data.
+    private var isReclaimed: Bool {
+        volume.spec.persistentVolumeReclaimPolicy == "Delete" && volume.spec.claimRef?.uid.isEmpty == false
+            && claim.map { !["", volume.metadata.name].contains($0.spec.volumeName) } != false
+    }
+
+    private func planPhase() -> Decision {
         let annotations = CSIMigration.update(volume.metadata.annotations)
         if annotations != volume.metadata.annotations {
             var changed = volume
@@ -116,7 +130,7 @@ struct ObservedVolume: Sendable {
     }
 
     private func delete() -> [Write] {
-        guard !volume.metadata.isBeingDeleted else { return [] }
+        guard !volume.metadata.isBeingDeleted, directory == nil else { return [] }
         switch deleter {
         case .itself: return [.delete(volume.tree, DeleteOptions())]
         case .external: return []

@@ -9,6 +9,7 @@ struct ClusterObservation: Sendable {
     /// The configuration of each admission webhook, as `RESOURCE/NAME`, by the webhook's type and name. Lacks the types
     /// that could not be listed.
     var webhookConfigurations: [String: [String: String]] = [:]
+    var nodes: NodeSurvey = NodeSurvey()
 
     /// The members whose metrics were read.
     var measured: [(name: String, metrics: MetricsPage)] {

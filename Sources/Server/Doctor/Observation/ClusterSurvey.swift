@@ -37,6 +37,7 @@ package struct ClusterSurvey: Sendable {
         if cluster.measured.contains(where: { $0.metrics[ClusterObservation.webhookFailures] != nil }) {
             cluster.webhookConfigurations = await webhookConfigurations(client)
         }
+        if entry.metrics != nil { cluster.nodes = await NodeSurvey(client) }
         await client.http.shutdown()
         return DoctorReport(cluster)
     }

@@ -35,8 +35,11 @@ struct MemberClient: Sendable {
     }
 
     /// Returns the objects as this member has them; nil if they cannot be listed.
-    func list(_ path: String, query: String = "") async -> [Value]? {
-        do throws(Failure) { return try await json("\(path)?resourceVersion=0\(query)").items("items") } catch {
+    func list(_ path: String, query: String = "", onlyMetadata: Bool = false) async -> [Value]? {
+        let format: String? = onlyMetadata ? "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1" : nil
+        do throws(Failure) {
+            return try await json("\(path)?resourceVersion=0\(query)", as: format).items("items")
+        } catch {
             return nil
         }
     }
@@ -72,14 +75,17 @@ struct MemberClient: Sendable {
         }
     }
 
-    private func json(_ path: String) async throws(Failure) -> Value {
-        let body = try await get(path).body
+    private func json(_ path: String, as format: String? = nil) async throws(Failure) -> Value {
+        let body = try await get(path, as: format).body
         do throws(JSONError) { return try Value(json: body) } catch { throw .unexpected("\(path) is not JSON") }
     }
 
-    private func get(_ path: String, accepting: [Int] = [200]) async throws(Failure) -> (status: Int, body: [UInt8]) {
+    private func get(_ path: String, as format: String? = nil, accepting: [Int] = [200]) async throws(Failure) -> (
+        status: Int, body: [UInt8]
+    ) {
         var request = HTTPClientRequest(.get, pathPrefix + path)
         request.timeout = Self.timeout
+        if let format { request.headers.add("accept", format) }
         let response: HTTPClientResponse
         do throws(HTTPClientError) { response = try await http.send(request) } catch {
             if case .tls(.untrustedServer) = error { throw .untrusted("\(error)") }

@@ -54,17 +54,3 @@ struct StoreStatus: Sendable {
 
     var lacksLeader: Bool { members.contains { $0.role != nil } && !members.contains { $0.role == .leader } }
 }
-
-extension Value {
-    func field(_ name: String) -> Value {
-        guard case .map(let map) = self else { return .null }
-        return map[name] ?? .null
-    }
-
-    /// Nil for an empty text too.
-    func text(_ name: String) -> String? {
-        if case .string(let text) = field(name), !text.isEmpty { text } else { nil }
-    }
-    func flag(_ name: String) -> Bool? { if case .bool(let flag) = field(name) { flag } else { nil } }
-    func items(_ name: String) -> [Value] { if case .list(let items) = field(name) { items } else { [] } }
-}

@@ -1,0 +1,28 @@
+import ByteText
+import Kubernetes
+import Wire
+
+/// A node whose addresses Services of type LoadBalancer can get.
+package struct BalancingNode: Equatable, Sendable {
+    /// The ports that the machine's own programs use, as `martlet setup` reports them: `22/TCP,53/UDP`.
+    package static let portsAnnotation: String = "martlet.dev/host-ports"
+    /// SSH, the API server and the kubelet have them also while they restart.
+    private static let reservedPorts: Set<String> = ["22/TCP", "6443/TCP", "10250/TCP"]
+
+    let name: String
+    let addresses: [String]
+    let isReady: Bool
+    let takenPorts: Set<String>
+
+    init?(_ node: CoreV1.Node) {
+        guard !node.isSimulated, node.metadata.label("node.kubernetes.io/exclude-from-external-load-balancers") == nil
+        else { return nil }
+        name = node.metadata.name
+        addresses = node.status.addresses.filter { ["InternalIP", "ExternalIP"].contains($0.type) }
+            .compactMap { IPAddress($0.address) }.filter(\.isGlobalUnicast).map(\.description)
+        isReady = node.condition("Ready")?.status == "True"
+        let reported: [String] =
+            node.metadata.annotation(Self.portsAnnotation)?.split(separator: ",").map(String.init) ?? []
+        takenPorts = Self.reservedPorts.union(reported + ["\(node.status.daemonEndpoints.kubeletEndpoint.port)/TCP"])
+    }
+}

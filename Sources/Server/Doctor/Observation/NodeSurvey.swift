@@ -1,0 +1,40 @@
+import ByteText
+import Wire
+
+/// What real nodes report about their pod network, and the objects that may not work on them.
+package struct NodeSurvey: Sendable {
+    /// Set on a node whose pods use the network of `martlet setup`.
+    package static let networkAnnotation: String = "martlet.dev/pod-network"
+    /// The nodes to whose pods that network has no route, separated by commas.
+    package static let unroutedAnnotation: String = "martlet.dev/unrouted-nodes"
+
+    var realNodes: [Value] = []
+    /// Listed only if a node has the network of `martlet setup`.
+    var policies: [Value] = []
+    /// Listed only if a node is real.
+    var volumes: [Value] = []
+    /// The resources that could not be listed.
+    var unread: [String] = []
+
+    var nodesOfSetup: [Value] { realNodes.filter { $0.annotation(Self.networkAnnotation) != nil } }
+}
+
+extension NodeSurvey {
+    init(_ client: MemberClient) async {
+        var unread: [String] = []
+        func list(_ prefix: String, _ resource: String, isWhole: Bool = false) async -> [Value] {
+            let items: [Value]? = await client.list("\(prefix)/\(resource)", onlyMetadata: !isWhole)
+            if items == nil { unread.append(resource) }
+            return items ?? []
+        }
+        self.init()
+        realNodes = await list("/api/v1", "nodes").filter { $0.annotation("simulated.martlet.dev/node") != "true" }
+        if !nodesOfSetup.isEmpty { policies = await list("/apis/networking.k8s.io/v1", "networkpolicies") }
+        if !realNodes.isEmpty { volumes = await list("/api/v1", "persistentvolumes", isWhole: true) }
+        self.unread = unread
+    }
+}
+
+extension Value {
+    func annotation(_ key: String) -> String? { field("metadata").field("annotations").text(key) }
+}

@@ -1,0 +1,291 @@
+"""Volumes and load balancers on nodes that are not simulated. The tests take the kubelets' part."""
+
+import json
+import random
+import subprocess
+
+import pytest
+
+from members import ask, connect
+from plane import BIN, ROOT, ControlPlane
+from production import audit_and_encryption
+from waiting import eventually
+
+CLAIMS = "/api/v1/namespaces/default/persistentvolumeclaims"
+CLASSES = "/apis/storage.k8s.io/v1/storageclasses"
+NODES = "/api/v1/nodes"
+PODS = "/api/v1/namespaces/kube-system/pods"
+SERVICES = "/api/v1/namespaces/default/services"
+VOLUMES = "/api/v1/persistentvolumes"
+SELECTED = "volume.kubernetes.io/selected-node"
+
+
+class Cluster:
+    def __init__(self, plane):
+        self.plane = plane
+
+    def send(self, method, path, body=None):
+        status, answer = ask(connect(self.plane), method, path, body)
+        assert status in (200, 201), answer
+        return answer
+
+    def items(self, path):
+        return self.plane.get(path)["items"]
+
+    def change(self, path, edit):
+        def attempt():
+            stored = self.plane.get(path)
+            edit(stored)
+            return self.send("PUT", path, stored)
+
+        eventually(attempt)
+
+    def add_node(self, name, address="192.0.2.1", ports="", ready="True"):
+        metadata = {"name": name, "labels": {"kubernetes.io/hostname": f"host-{name}"}}
+        metadata["annotations"] = {"martlet.dev/host-ports": ports}
+        status = {"addresses": [{"type": "InternalIP", "address": address}]}
+        self.send(
+            "POST",
+            NODES,
+            {"metadata": metadata, "status": status | {"conditions": [{"type": "Ready", "status": ready}]}},
+        )
+
+    def has_event(self, text):
+        return any(text in event["message"] for event in self.items("/api/v1/events"))
+
+    def add_class(self, name, **fields):
+        self.send("POST", CLASSES, {"metadata": {"name": name}, "provisioner": "martlet.dev/host-path"} | fields)
+
+    def claim(self, name, node=None, **fields):
+        """Returns the name of its volume."""
+        spec = {
+            "storageClassName": "late",
+            "accessModes": ["ReadWriteOnce"],
+            "resources": {"requests": {"storage": "1"}},
+        }
+        metadata = {"name": name, "annotations": {SELECTED: node} if node else {}}
+        return "pvc-" + self.send("POST", CLAIMS, {"metadata": metadata, "spec": spec | fields})["metadata"]["uid"]
+
+    def pod(self, volume, task):
+        def find():
+            pod = self.plane.get(f"{PODS}/volume-{volume}")
+            return pod["spec"]["containers"][0]["name"] == task and pod["status"]["phase"] == "Pending" and pod
+
+        return eventually(find)
+
+    def end_pod(self, volume, task, **status):
+        pod = self.pod(volume, task)
+        self.change(
+            f"{PODS}/volume-{volume}/status", lambda stored: stored["status"].update({"phase": "Succeeded"} | status)
+        )
+        return pod
+
+    def bound(self, name):
+        volume = self.claim(name, "a")
+        self.end_pod(volume, "create")
+        eventually(lambda: self.plane.get(f"{VOLUMES}/{volume}")["status"]["phase"] == "Bound" and not self.items(PODS))
+        return volume
+
+    def addresses(self, name):
+        return [
+            entry["ip"] for entry in self.plane.get(f"{SERVICES}/{name}")["status"]["loadBalancer"].get("ingress", [])
+        ]
+
+    def expose(self, name, *ports, **fields):
+        spec = {"type": "LoadBalancer", "ports": [{"name": f"p{port}", "port": port} for port in ports]}
+        return self.send("POST", SERVICES, {"metadata": {"name": name}, "spec": spec | fields})
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    admission = tmp_path / "admission.yaml"
+    admission.write_text((ROOT / "examples/production/admission.yaml").read_text())
+    flags = (
+        "--node-monitor-grace-period=1h",
+        f"--admission-control-config-file={admission}",
+        "--node-load-balancers=true",
+    )
+    plane = ControlPlane(tmp_path, *audit_and_encryption(tmp_path), *flags).start()
+    cluster = Cluster(plane)
+    cluster.add_class("late", volumeBindingMode="WaitForFirstConsumer")
+    yield cluster
+    assert plane.stop() == 0
+
+
+def test_a_directory_is_created_on_its_node_and_deleted_with_its_claim(cluster):
+    cluster.add_node("a")
+    volume = cluster.bound("data")
+    spec = cluster.plane.get(f"{VOLUMES}/{volume}")["spec"]
+    assert spec["local"] == {"path": f"/var/lib/martlet-volumes/{volume}"}
+    assert spec["nodeAffinity"]["required"]["nodeSelectorTerms"][0]["matchExpressions"][0]["values"] == ["host-a"]
+    cluster.send("DELETE", f"{VOLUMES}/{volume}")
+    cluster.send("DELETE", f"{CLAIMS}/data")
+    failed = cluster.end_pod(volume, "delete", phase="Failed", message="the disk is read-only")
+    assert (failed["spec"]["nodeName"], failed["spec"]["containers"][0]["command"][-1]) == ("a", f"/volumes/{volume}")
+    eventually(lambda: cluster.has_event("Cannot delete the directory on node a: the disk is read-only"))
+    assert cluster.end_pod(volume, "delete")["metadata"]["uid"] != failed["metadata"]["uid"]
+    eventually(lambda: not cluster.items(VOLUMES) and not cluster.items(PODS))
+
+
+def test_many_claims_take_few_places_on_a_node(cluster):
+    cluster.add_node("a")
+    volumes = {cluster.claim(f"c{number}", "a") for number in range(20)}
+    eventually(lambda: len(cluster.items(VOLUMES)) == 20)
+    while volumes:
+        pods = eventually(lambda: [pod for pod in cluster.items(PODS) if pod["status"]["phase"] == "Pending"])
+        # Five workers may each see three.
+        assert len(pods) <= 8 and "priorityClassName" not in pods[0]["spec"]
+        volume = pods[0]["metadata"]["ownerReferences"][0]["name"]
+        cluster.end_pod(volume, "create")
+        volumes.remove(volume)
+
+
+def test_a_directory_that_is_retained_in_time_stays(cluster):
+    cluster.add_node("a")
+    volume = cluster.bound("data")
+    cluster.send("DELETE", f"{CLAIMS}/data")
+    cluster.pod(volume, "delete")
+    cluster.change(f"{VOLUMES}/{volume}", lambda stored: stored["spec"].update(persistentVolumeReclaimPolicy="Retain"))
+    eventually(lambda: "deletionTimestamp" in cluster.plane.get(f"{PODS}/volume-{volume}")["metadata"])
+    cluster.send("DELETE", f"{VOLUMES}/{volume}")
+    eventually(lambda: not cluster.items(VOLUMES))
+
+
+def test_the_volume_of_a_missing_node_waits_for_it(cluster):
+    cluster.add_node("a")
+    volume = cluster.bound("data")
+    cluster.send("DELETE", f"{NODES}/a")
+    cluster.send("DELETE", f"{CLAIMS}/data")
+    eventually(lambda: cluster.has_event("If it is gone for good, delete the volume"))
+    cluster.add_node("a")
+    cluster.pod(volume, "delete")
+    cluster.send("DELETE", f"{NODES}/a")
+    cluster.send("DELETE", f"{VOLUMES}/{volume}")
+    eventually(lambda: not cluster.items(VOLUMES))
+
+
+@pytest.mark.parametrize("path", ["/etc", "/var/lib/martlet-volumes/pvc-other", "/var/lib/martlet-volumes"])
+def test_no_other_directory_is_deleted(cluster, path):
+    cluster.add_node("a")
+    marks = {"pv.kubernetes.io/provisioned-by": "martlet.dev/host-path", "martlet.dev/node": "a"}
+    term = {"matchExpressions": [{"key": "a", "operator": "Exists"}]}
+    spec = {"local": {"path": path}, "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}
+    spec |= {"capacity": {"storage": "1"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Delete"}
+    spec["claimRef"] = {"namespace": "default", "name": "gone", "uid": "gone"}
+    cluster.send("POST", VOLUMES, {"metadata": {"name": "pvc-forged", "annotations": marks}, "spec": spec})
+    eventually(lambda: not cluster.items(VOLUMES))
+    assert not cluster.items(PODS)
+
+
+def test_claims_that_name_no_usable_node(cluster):
+    cluster.add_class("early")
+    before = cluster.claim("before", storageClassName="early")
+    assert "hostPath" in eventually(lambda: cluster.plane.get(f"{VOLUMES}/{before}"))["spec"]
+    for name in "ab":
+        cluster.add_node(name)
+    term = {"matchLabelExpressions": [{"key": "kubernetes.io/hostname", "values": ["host-b"]}]}
+    cluster.add_class("only-b", allowedTopologies=[term])
+    cluster.claim("lost", "gone")
+    eventually(lambda: SELECTED not in cluster.plane.get(f"{CLAIMS}/lost")["metadata"]["annotations"])
+    cluster.claim("block", "b", volumeMode="Block")
+    eventually(lambda: cluster.has_event("creates directories, not block devices"))
+    assert cluster.pod(cluster.claim("after", storageClassName="only-b"), "create")["spec"]["nodeName"] == "b"
+
+    done = subprocess.run(
+        [BIN / "martlet", "doctor", "--json", "--kubeconfig", cluster.plane.kubeconfig], capture_output=True
+    )
+    (finding,) = [found for found in json.loads(done.stdout)["findings"] if found["check"] == "volumes"]
+    assert finding["status"] == "problem" and finding["message"].endswith(f"empty: {before} (default/before)")
+
+
+def test_a_service_gets_the_nodes_at_which_its_ports_are_free(cluster):
+    cluster.add_node("a", "192.0.2.1")
+    cluster.add_node("b", "192.0.2.2", ports="53/UDP,443/TCP")
+    cluster.add_node("down", "192.0.2.3", ready="False")
+    node_port = cluster.expose("web", 80)["spec"]["ports"][0]["nodePort"]
+    eventually(lambda: cluster.addresses("web") == ["192.0.2.1", "192.0.2.2"])
+    cluster.expose("tls", 443)
+    eventually(lambda: cluster.addresses("tls") == ["192.0.2.1"] and cluster.has_event("443/TCP is in use on node b"))
+    for port in (22, 6443, 10250, 80, node_port):
+        cluster.expose(f"taken-{port}", 81, port)
+        eventually(lambda port=port: cluster.has_event(f"port {port}/TCP is in use"))
+        assert cluster.addresses(f"taken-{port}") == []
+
+    # An edit takes no port from another Service, and frees its own.
+    cluster.change(f"{SERVICES}/web", lambda stored: stored["spec"]["ports"].append({"name": "tls", "port": 443}))
+    eventually(lambda: cluster.addresses("web") == [] and cluster.addresses("taken-80"))
+    assert cluster.addresses("tls") == ["192.0.2.1"]
+
+    for number in (1, 2):
+        cluster.expose(f"pinned-{number}", 25, loadBalancerIP=f"192.0.2.{number}")
+        eventually(lambda n=number: cluster.addresses(f"pinned-{n}") == [f"192.0.2.{n}"])
+
+    cluster.expose("local", 8080, externalTrafficPolicy="Local")
+    labelled = {"name": "local", "labels": {"kubernetes.io/service-name": "local"}}
+    endpoints = {"addressType": "IPv4", "endpoints": [{"addresses": ["10.1.0.1"], "nodeName": "b"}]}
+    cluster.send(
+        "POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {"metadata": labelled} | endpoints
+    )
+    eventually(lambda: cluster.addresses("local") == ["192.0.2.2"])
+
+
+def test_only_its_own_addresses_are_changed(cluster):
+    cluster.add_node("a")
+    cluster.expose("own", 80)
+    cluster.expose("classed", 81, loadBalancerClass="example.com/other")
+    eventually(lambda: cluster.addresses("own"))
+    flags = cluster.plane.flags
+    assert cluster.plane.stop() == 0
+    cluster.plane.flags = flags[:-1]
+    cluster.plane.start()
+    eventually(lambda: cluster.plane.get(f"{SERVICES}/own")["status"] == {"loadBalancer": {}})
+    foreign = {"loadBalancer": {"ingress": [{"ip": "198.51.100.1"}]}}
+    cluster.change(f"{SERVICES}/own/status", lambda stored: stored.update(status=foreign))
+    assert cluster.plane.stop() == 0
+    cluster.plane.flags = flags
+    cluster.plane.start()
+    cluster.expose("new", 80)
+    eventually(lambda: cluster.addresses("new"))
+    assert (cluster.addresses("own"), cluster.addresses("classed")) == (["198.51.100.1"], [])
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_no_port_is_given_twice_and_no_free_one_is_withheld(cluster, seed):
+    chance = random.Random(seed)
+    nodes = {}
+
+    def ports():
+        return chance.sample([22, 80, 81, 82, 83, 84], chance.randint(1, 2))
+
+    def is_settled():
+        wanted = {
+            item["metadata"]["name"]: item for item in cluster.items(SERVICES) if item["spec"]["type"] == "LoadBalancer"
+        }
+        given = {name: item["status"]["loadBalancer"].get("ingress", []) for name, item in wanted.items()}
+        wanted = {name: {port["port"] for port in item["spec"]["ports"]} for name, item in wanted.items()}
+        for name, own in wanted.items():
+            held = {22}.union(*(wanted[other] for other in wanted if other != name and given[other]))
+            free = sorted(address for address, taken in nodes.items() if not own & (held | taken))
+            assert sorted(entry["ip"] for entry in given[name]) == free, (name, wanted, given, nodes)
+        return True
+
+    services = set()
+    for step in range(60):
+        name, address = f"s{chance.randrange(6)}", f"192.0.2.{chance.randint(1, 3)}"
+        if chance.random() < 0.25:
+            if nodes.pop(address, None) is None:
+                nodes[address] = {chance.choice([80, 81, 90])}
+                cluster.add_node(address, address, ports=f"{min(nodes[address])}/TCP")
+            else:
+                cluster.send("DELETE", f"{NODES}/{address}")
+        elif name not in services:
+            services.add(name)
+            cluster.expose(name, *ports())
+        elif chance.random() < 0.5:
+            services.remove(name)
+            cluster.send("DELETE", f"{SERVICES}/{name}")
+        else:
+            edited = [{"name": f"p{port}", "port": port} for port in ports()]
+            cluster.change(f"{SERVICES}/{name}", lambda stored, new=edited: stored["spec"].update(ports=new))
+        if step % 6 == 5:
+            eventually(is_settled)
