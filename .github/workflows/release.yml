@@ -102,9 +102,48 @@ jobs:
               kubectl --namespace shop wait deployments --all --for condition=Available --timeout 120s
           done
 
+  # With the real downloads and images, cgroup v2, and the runner's Docker and containerd.
+  setup:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {runner: ubuntu-22.04, packages: ubuntu-24.04}
+          - {runner: ubuntu-24.04, packages: ubuntu-24.04}
+          - {runner: ubuntu-24.04-arm, packages: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          name: packages-${{ matrix.packages }}
+          path: packages
+      - uses: azure/setup-helm@v4
+      - name: Set up a cluster
+        run: |
+          sudo dpkg --install packages/martlet_*.deb
+          sudo martlet setup --yes
+          sudo install -m 600 -o "$USER" /var/lib/martlet/admin.kubeconfig "$RUNNER_TEMP/kubeconfig"
+          echo "KUBECONFIG=$RUNNER_TEMP/kubeconfig" >>"$GITHUB_ENV"
+      - name: Run an ingress controller with a volume, and reach it after a reload of the firewall
+        run: |
+          helm install traefik traefik --repo https://traefik.github.io/charts --namespace traefik --create-namespace \
+            --set persistence.enabled=true --wait
+          address=$(kubectl -n traefik get service traefik -o jsonpath='{.status.loadBalancer.ingress[0].ip}')
+          sudo iptables --table nat --flush
+          sudo iptables --table mangle --delete-chain KUBE-PROXY-CANARY
+          curl --silent --retry 30 --retry-delay 3 --retry-all-errors "http://$address" | grep "404 page not found"
+      - name: Run the setup again, and remove it
+        run: |
+          sudo martlet setup --yes
+          sudo martlet setup --remove --delete-data --yes
+      - if: failure()
+        run: sudo journalctl --no-pager --lines 300 --unit 'martlet*' --unit kubelet
+
   publish:
     if: github.event_name == 'push'
-    needs: [test, try]
+    needs: [test, try, setup]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -46,7 +46,7 @@ struct Martlet: AsyncParsableCommand {
             SchedulerCommand.self,
             DrainCommand.self, RebalanceCommand.self, SettleCommand.self,
             MartletWire.validate, MartletWire.diff, DoctorCommand.self, MigrateCommand.self, VersionCommand.self,
-            ReferenceCommand.self,
+            ReferenceCommand.self, SetupStep.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
         ])
 

@@ -54,9 +54,38 @@ def check_kernel():
             raise Unavailable(f"{parent} is not writable")
 
 
+class Subnet:
+    """A bridge in a network namespace of its own, with a host that is no node."""
+
+    def __init__(self, address):
+        self.holder = subprocess.Popen(
+            ["unshare", "--net", "sh", "-c", "echo && exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        )
+        assert self.holder.stdout.readline()
+        self.enter = ["nsenter", "--target", str(self.holder.pid), "--net"]
+        self("ip", "link", "add", "switch", "type", "bridge")
+        self("ip", "address", "add", f"{address}/24", "dev", "switch")
+        self("ip", "link", "set", "switch", "up")
+
+    def __call__(self, *words):
+        return call(*self.enter, *words)
+
+    def connect(self, machine):
+        port = f"port{machine.init}"
+        machine.on_network("ip", "link", "set", "cable", "down")
+        machine.on_network("ip", "link", "set", "cable", "netns", str(self.holder.pid), "name", port)
+        self("ip", "link", "set", port, "master", "switch", "up")
+
+    def close(self):
+        self.holder.stdin.close()
+        self.holder.wait()
+
+
 class BootedMachine:
-    def __init__(self, directory):
+    def __init__(self, directory, name="one"):
+        directory.mkdir(exist_ok=True)
         self.directory = directory
+        self.name = name
         self.booter = None
         self.cgroups = []
         # Everything ends with the first process of this namespace, which ends with the test's process.
@@ -82,19 +111,28 @@ class BootedMachine:
         download = ("apt-get", "install", "--yes", "--download-only", "--no-install-recommends", *DOWNLOADS)
         call(*self.outside, "chroot", str(self.directory), *download)
         (self.root / "etc/apt/apt.conf.d/offline").write_text('Acquire::Retries "0";\n')
-        (self.root / "etc/hostname").write_text("one\n")
-        (self.root / "etc/hosts").write_text("127.0.0.1 localhost\n127.0.1.1 one\n")
+        self.write_name()
         masked = ("timers.target", "getty.target", "systemd-pstore.service", "systemd-journald-audit.socket")
         for unit in (*masked, "sys-kernel-debug.mount", "sys-kernel-tracing.mount"):
             (self.root / "etc/systemd/system" / unit).symlink_to("/dev/null")
 
+    def write_name(self):
+        (self.root / "etc/hostname").write_text(f"{self.name}\n")
+        (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+
+    def clone(self, other):
+        """Takes the files of a machine that has not booted yet."""
+        call("cp", "--archive", f"{other.root}/.", str(self.root))
+        (self.root / "etc/machine-id").write_text("")
+        self.write_name()
+
     def boot(self, address):
         for parent in cgroup_parents():
             for left in parent.glob(f"{PREFIX}*"):
-                if not pathlib.Path("/proc", left.name.removeprefix(PREFIX)).exists():
+                if not pathlib.Path("/proc", left.name.removeprefix(PREFIX).split("-")[0]).exists():
                     with contextlib.suppress(OSError):
                         remove_cgroup(left)
-            own = parent / f"{PREFIX}{os.getpid()}"
+            own = parent / f"{PREFIX}{os.getpid()}-{self.name}"
             own.mkdir()
             self.cgroups.append(own)
             for name in ("cpuset.cpus", "cpuset.mems"):
@@ -139,6 +177,10 @@ class BootedMachine:
         done = self.run(*words, stdin=stdin)
         assert done.returncode == 0, f"{shlex.join(words)}: {done.stdout}{done.stderr}"
         return done.stdout
+
+    def on_network(self, *words):
+        """Runs a program of this host in the machine's network."""
+        return call("nsenter", "--target", str(self.init), "--net", *words)
 
     def write_images(self, path, programs, commands):
         """Writes an archive of images with busybox, iptables and `programs`. `commands` has each image's entrypoint."""

@@ -1,7 +1,8 @@
 """`martlet setup` with the Debian package, a real systemd, Debian's containerd and conda-forge's kubelet.
 
 There is no registry, so the images are made of busybox and the real kube-proxy and CoreDNS. MARTLET_PACKAGES is the
-folder that tools/package has filled. Nothing runs outside of the machine's namespaces.
+folder that tools/package has filled. Nothing runs outside of the machines' namespaces. MARTLET_CONTAINERD may name a
+directory with another version's containerd, ctr and containerd-shim-runc-v2.
 """
 
 import contextlib
@@ -10,11 +11,13 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
+import sys
 import tarfile
 
 import pytest
 
-from booted import BootedMachine, check_kernel
+from booted import BootedMachine, Subnet, check_kernel
 from namespaces import Unavailable, call
 from plane import CLIENTS, ROOT
 from skips import skip_on_this_machine
@@ -51,6 +54,31 @@ spec:
         image: {BUSYBOX}
         command: [sh, -c, "hostname >/tmp/index.html; echo serving; exec httpd -f -p 8080 -h /tmp"]
 """
+STORE = f"""
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{name: store, namespace: data}}
+spec:
+  selector: {{matchLabels: {{app: store}}}}
+  template:
+    metadata: {{labels: {{app: store}}}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      securityContext: {{runAsUser: 1234, runAsGroup: 1234}}
+      containers:
+      - name: store
+        image: {BUSYBOX}
+        command: [sh, -c, "echo started >>/data/log; exec sleep 86400"]
+        volumeMounts: [{{name: files, mountPath: /data}}]
+  volumeClaimTemplates:
+  - metadata: {{name: files}}
+    spec: {{accessModes: [ReadWriteOnce], resources: {{requests: {{storage: 1Gi}}}}}}
+"""
+FIRST, SECOND, CLIENT = "203.0.113.7", "203.0.113.8", "203.0.113.100"
+FETCH = """
+import sys, urllib.request as request
+print(request.build_opener(request.ProxyHandler({})).open(sys.argv[1], timeout=3).read().decode())
+"""
 HOST_PORT = json.dumps(
     {
         "spec": {
@@ -59,7 +87,7 @@ HOST_PORT = json.dumps(
                 {
                     "name": "port",
                     "image": BUSYBOX,
-                    "command": ["sleep", "86400"],
+                    "command": ["sh", "-c", "echo port >/tmp/index.html; exec httpd -f -p 80 -h /tmp"],
                     "ports": [{"containerPort": 80, "hostPort": 8099}],
                 }
             ],
@@ -100,7 +128,7 @@ def machine(tmp_path):
         check_kernel()
     except Unavailable as reason:
         skip_on_this_machine(f"lacks a kernel feature that a node needs: {reason}")
-    machine = BootedMachine(tmp_path)
+    machine = BootedMachine(tmp_path / "one")
     try:
         try:
             machine.install_debian()
@@ -108,11 +136,38 @@ def machine(tmp_path):
             skip_on_this_machine(f"cannot make a fresh Debian: {reason}")
         write_offline_directory(machine)
         shutil.copy(next(pathlib.Path(PACKAGES).glob("martlet_*.deb")), machine.root / "opt/martlet.deb")
-        # In the preferred range of Services.
-        machine.boot("10.96.5.10")
+        if containerd := os.environ.get("MARTLET_CONTAINERD"):
+            shutil.copytree(containerd, machine.root / "usr/local/bin", dirs_exist_ok=True)
         yield machine
     finally:
         machine.close()
+
+
+@pytest.fixture
+def second(machine, tmp_path):
+    with contextlib.closing(BootedMachine(tmp_path / "two", "two")) as other:
+        other.clone(machine)
+        yield other
+
+
+@pytest.fixture
+def subnet(machine):
+    """Has a web server, and no route to pods."""
+    with contextlib.closing(Subnet(CLIENT)) as network:
+        words = [
+            *network.enter,
+            sys.executable,
+            "-m",
+            "http.server",
+            "--bind",
+            CLIENT,
+            "--directory",
+            ROOT / "examples",
+            "80",
+        ]
+        with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+            yield network
+            server.kill()
 
 
 def kubectl(machine, *words, stdin=""):
@@ -125,7 +180,8 @@ def footprint(machine):
     return {
         "files": sorted(machine("find", *directories).split()),
         "hosts": machine("cat", "/etc/hosts"),
-        "links": machine("ls", "/sys/class/net"),
+        "links": machine("ls", "--ignore=cable", "/sys/class/net"),
+        "routes": machine("ip", "route", "show", "proto", "109"),
         "mounts": machine("sh", "-c", "grep -E 'kubelet|martlet|netns/' /proc/mounts; true"),
         "settings": machine("cat", "/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv4/conf/all/route_localnet"),
     }
@@ -208,7 +264,138 @@ def check_address(machine, address):
     eventually(lambda: kubectl(machine, "get", "endpointslice/kubernetes", "-o=jsonpath={..addresses[*]}") == address)
 
 
-def test_a_machine_from_setup_to_removal(machine):
+def fetch(subnet, url):
+    return subprocess.run(
+        [*subnet.enter, sys.executable, "-c", FETCH, url], capture_output=True, text=True
+    ).stdout.strip()
+
+
+def field(machine, path, *words):
+    return kubectl(machine, "get", *words, f"-o=jsonpath={{{path}}}")
+
+
+def check_volume(machine, starts):
+    """A container without root has added a line at each start."""
+    log = eventually(lambda: kubectl(machine, "exec", "-n=data", "store-0", "--", "cat", "/data/log"))
+    assert log.split() == ["started"] * starts
+    (volume,) = (machine.root / "var/lib/martlet-volumes").iterdir()
+    assert volume.name == field(machine, ".spec.volumeName", "-n=data", "pvc/files-store-0")
+    assert volume.parent.stat().st_mode & 0o777 == 0o700
+
+
+def check_import(machine):
+    machine.write_images(machine.root / "tmp/own.tar", [], {"own:1": []})
+    machine("gzip", "-1", "/tmp/own.tar")
+    assert machine("martlet", "setup", "--import", "/tmp/own.tar.gz") == "docker.io/library/own:1\n"
+    listed = machine("ctr", "--address=/run/martlet-node/containerd.sock", "-n=k8s.io", "images", "list").splitlines()
+    for image in ("docker.io/library/own:1", BUSYBOX):
+        assert any(line.startswith(f"{image} ") and "pinned=pinned" in line for line in listed)
+    assert "not an image archive" in machine.run("martlet", "setup", "--import", "/etc/hosts").stderr
+
+
+def check_load_balancer(machine, subnet):
+    for name, port in (("front", 80), ("again", 80), ("ssh", 22), ("host-port", 8099)):
+        if name == "host-port":
+            eventually(lambda: "8099/TCP" in field(machine, ".metadata.annotations", "node/one"))
+        kubectl(
+            machine,
+            "expose",
+            "deploy/web",
+            f"--name={name}",
+            f"--port={port}",
+            "--target-port=8080",
+            "--type=LoadBalancer",
+        )
+        eventually(lambda name=name: field(machine, ".status.conditions", f"service/{name}"))
+    assert field(machine, ".items[*].status.loadBalancer.ingress[*].ip", "services") == FIRST
+    eventually(lambda: fetch(subnet, f"http://{FIRST}").startswith("web-"))
+    for cause in (
+        "80/TCP is in use by the Service default/front",
+        "22/TCP is in use on node one",
+        "8099/TCP is in use",
+    ):
+        eventually(lambda cause=cause: cause in kubectl(machine, "get", "events"))
+    kubectl(machine, "delete", "services", "again", "ssh", "host-port")
+
+
+def join(machine, second):
+    command = machine("martlet", "token", "create", "--print-setup-command", "--kubeconfig", KUBECONFIG).split()
+    assert command[:4] == ["martlet", "setup", "--join", f"{FIRST}:6443"]
+    command += SETUP[2:]
+    assert "has another hash" in refusal(second, *command[:7], "sha256:" + "0" * 64, *command[8:])
+    assert "token is invalid" in refusal(second, *command[:5], "abcdef.0123456789abcdef", *command[6:])
+    assert "has a cluster of its own" in refusal(machine, *command)
+    assert not (second.root / "var/lib/martlet-node").exists()
+    assert "The node two is ready" in second(*command, "--yes")
+
+
+def check_pods_talk(machine, subnet):
+    """The pod `far` on the second node logs the address of each client."""
+    near, address = field(machine, ".items[0]['metadata.name','status.podIP']", "pods", "-l=app=web").split()
+    far = field(machine, ".status.podIP", "-n=data", "pod/far")
+
+    def get(url, *pod):
+        return kubectl(machine, "exec", *pod, "--", "timeout", "3", "wget", "-qO-", url)
+
+    eventually(lambda: get(f"http://{far}:8080", near) == "far\n")
+    assert set(re.findall(r"(?:\d+\.){3}\d+", kubectl(machine, "logs", "-n=data", "far"))) == {address}
+    eventually(lambda: get("http://web.default", "-n=data", "far").startswith("web-"))
+    for pod in ([near], ["-n=data", "far"]):
+        eventually(lambda pod=pod: "production" in get(f"http://{CLIENT}", *pod))
+    for node in (FIRST, SECOND):
+        eventually(lambda node=node: fetch(subnet, f"http://{node}").startswith("web-"))
+    eventually(lambda: fetch(subnet, f"http://{FIRST}:8099") == "port")
+
+
+def check_second_node(machine, second, subnet):
+    second.boot(SECOND)
+    subnet.connect(second)
+    second("ip", "link", "set", "eth0", "mtu", "1442")
+    second("dpkg", "--install", "/opt/martlet.deb")
+    before = footprint(second)
+    join(machine, second)
+    placement = json.dumps({"spec": {"nodeName": "two", "terminationGracePeriodSeconds": 1}})
+    script = "echo far >/tmp/index.html; exec httpd -f -v -p 8080 -h /tmp"
+    kubectl(
+        machine, "run", "far", "-n=data", f"--image={BUSYBOX}", f"--overrides={placement}", "--", "sh", "-c", script
+    )
+    kubectl(machine, "wait", "-n=data", "pod/far", "--for=condition=Ready", KUBECTL_TIMEOUT)
+    mtu = ("exec", "-n=data", "far", "--", "cat", "/sys/class/net/eth0/mtu")
+    assert kubectl(machine, *mtu) == "1442\n"
+    check_pods_talk(machine, subnet)
+
+    second("ip", "link", "set", "eth0", "mtu", "1400")
+    second("ip", "route", "flush", "proto", "109")
+    for node in (machine, second):
+        node.on_network("nft", "flush", "ruleset")
+        node("iptables", "--append", "FORWARD", "--jump", "REJECT")
+    for rule in ("-i lo -j ACCEPT", "-m conntrack --ctstate ESTABLISHED -j ACCEPT", "-j REJECT"):
+        for node in (machine, second):
+            node("iptables", "--append", "INPUT", *rule.split())
+    eventually(lambda: kubectl(machine, *mtu) == "1400\n")
+    check_pods_talk(machine, subnet)
+    assert (
+        subprocess.run([*subnet.enter, "bash", "-c", f": </dev/tcp/{FIRST}/10250"], capture_output=True).returncode == 1
+    )
+    for node in (machine, second):
+        node("iptables", "--delete", "FORWARD", "--jump", "REJECT")
+        node("iptables", "--flush", "INPUT")
+
+    assert "kubectl delete node two" in second("martlet", "setup", "--remove", "--delete-data", "--yes")
+    eventually(lambda: footprint(second) == before)
+    assert "-A " not in second("iptables-save")
+    kubectl(machine, "delete", "node", "two")
+    eventually(lambda: field(machine, ".status.loadBalancer.ingress[*].ip", "service/front") == FIRST)
+
+
+def network_findings(machine):
+    report = json.loads(machine.run("martlet", "doctor", "--json", "--kubeconfig", KUBECONFIG).stdout)
+    return [found["message"] for found in report["findings"] if found["check"] in ("network", "volumes")]
+
+
+def test_a_machine_from_setup_to_removal(machine, second, subnet):
+    # In the preferred range of Services.
+    machine.boot("10.96.5.10")
     machine("dpkg", "--install", "/opt/martlet.deb")
     before = footprint(machine)
     check_refusals(machine)
@@ -231,12 +418,19 @@ def test_a_machine_from_setup_to_removal(machine):
     assert machine("sh", "-c", "stat -c %U /proc/$(systemctl show martlet -P MainPID)") == "martlet\n"
 
     eventually(lambda: kubectl(machine, "get", "serviceaccount", "default"))
-    kubectl(machine, "apply", "-f", "-", stdin=WEB)
+    kubectl(machine, "create", "namespace", "data")
+    kubectl(machine, "apply", "-f", "-", stdin=f"{WEB}---{STORE}")
     kubectl(machine, "expose", "deployment", "web", "--port=80", "--target-port=8080")
     kubectl(machine, "rollout", "status", "deployment/web", KUBECTL_TIMEOUT)
     check_service(machine)
-    report = json.loads(machine.run("martlet", "doctor", "--json", "--kubeconfig", KUBECONFIG).stdout)
-    assert [found for found in report["findings"] if found["check"] == "network"] == []
+    check_volume(machine, starts=1)
+    assert network_findings(machine) == []
+    policy = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: closed}, spec: {}}"
+    kubectl(machine, "create", "-f", "-", stdin=policy)
+    assert network_findings(machine) == [
+        "the pod network of martlet setup does not enforce NetworkPolicies: default/closed"
+    ]
+    check_import(machine)
 
     (machine.root / "etc/systemd/system/docker.service").write_text(DOCKER)
     machine("systemctl", "enable", "docker")
@@ -249,10 +443,17 @@ def test_a_machine_from_setup_to_removal(machine):
     kubectl(machine, "run", "port", f"--image={BUSYBOX}", "-n=kube-system", f"--overrides={HOST_PORT}")
     eventually(lambda: check_service(machine) is None)
     eventually(lambda: "--dport 8099" in machine("iptables-save"))
+    check_volume(machine, starts=2)
+    kubectl(machine, "delete", "-n=data", "statefulset/store", "pvc/files-store-0", "--wait=false")
 
     # Such as from DHCP.
     machine("sh", "-c", "ip address add 203.0.113.7/24 dev eth0 && ip address delete 198.51.100.7/24 dev eth0")
-    check_address(machine, "203.0.113.7")
+    check_address(machine, FIRST)
+    subnet.connect(machine)
+    check_load_balancer(machine, subnet)
+    check_second_node(machine, second, subnet)
+    eventually(lambda: field(machine, ".items", "pv") == "[]")
+    assert list((machine.root / "var/lib/martlet-volumes").iterdir()) == []
 
     check_changed_ranges(machine)
 

@@ -3,16 +3,9 @@
 
 # Kubelets may be up to three minor versions older than the API server.
 minor=36
-service_candidates=(10.96.0.0/16 10.112.0.0/16 172.30.0.0/16 198.18.0.0/16)
-pod_candidates=(10.244.0.0/16 10.245.0.0/16 172.29.0.0/16 198.19.0.0/16)
 problems=()
 
 problem() { problems+=("$*"); }
-
-# Prints the value of a setting of the service.
-setting() { # name
-    [ ! -e "$config" ] || sed -En "s/^$1: *[\"']?([^\"'#]*[^\"'# ]).*/\1/p" "$config"
-}
 
 is_listening() { # port
     grep -qsE "^ *[0-9]+: [0-9A-F]+:$(printf %04X "$1") [0-9A-F:]+ 0A " /proc/net/tcp /proc/net/tcp6
@@ -20,46 +13,27 @@ is_listening() { # port
 
 has_files() { [ -d "$1" ] && [ -n "$(find "$1/" ! -type d -print -quit)" ]; }
 
-# Prints the IPv4 networks that any routing table has routes to, and the gateways. Tunnels have wider routes for all traffic.
-machine_networks() {
-    ip -4 route show table all | awk '{
-        for (at = 1; at <= NF; at++) {
-            if ($at !~ /^[0-9]+\./ || (at > 2 && $(at - 1) != "via")) continue
-            if (split($at, parts, "/") == 1) print $at "/32"
-            else if (parts[2] >= 8) print $at
-        }
-    }'
-}
-
-# Whether the text is one IPv4 CIDR, written as the server prints it.
-is_range() { # text
-    local a b c d bits byte='(0|[1-9][0-9]{0,2})'
-    [[ $1 =~ ^($byte\.){3}$byte/([89]|[12][0-9]|30)$ ]] || return 1
-    IFS=./ read -r a b c d bits <<<"$1"
-    (((a | b | c | d) < 256 && (a << 24 | b << 16 | c << 8 | d) % (1 << (32 - bits)) == 0))
-}
-
-# Prints the first network that overlaps the IPv4 part of a list of ranges.
-overlap() { # ranges network...
-    local own network a b c d bits own_bits first pattern='([0-9]+\.){3}[0-9]+/[0-9]+'
-    [[ $1 =~ $pattern ]] || return 0
-    IFS=./ read -r a b c d own_bits <<<"${BASH_REMATCH[0]}"
-    own=$((a << 24 | b << 16 | c << 8 | d))
-    for network in "${@:2}"; do
-        [[ $network =~ $pattern ]] || continue
-        IFS=./ read -r a b c d bits <<<"${BASH_REMATCH[0]}"
-        first=$((a << 24 | b << 16 | c << 8 | d))
-        if (((own ^ first) >> (32 - (bits < own_bits ? bits : own_bits)) == 0)); then echo "$network" && return; fi
-    done
+# Prints the space that the kubelet keeps free by evicting pods, and the disk's size, in MiB.
+disk_reserve() {
+    local size
+    size=$(df --output=size --block-size=1M /var/lib | tr -dc 0-9)
+    echo "$((size / 10 < 4096 ? size / 10 : 4096)) $size"
 }
 
 check_system() {
-    local controller resolvers=/etc/resolv.conf
+    local controller type resolvers=/etc/resolv.conf flags='boot with'
+    [ ! -e /boot/firmware/cmdline.txt ] || flags='reboot after you have appended to /boot/firmware/cmdline.txt:'
     for controller in cpu cpuset memory pids; do
         if has_cgroup_v2; then grep -qw "$controller" /sys/fs/cgroup/cgroup.controllers
         else [ -e "/sys/fs/cgroup/$controller/tasks" ]
-        fi || problem "the cgroup controller $controller is off: boot with cgroup_enable=$controller"
+        fi || problem "the cgroup controller $controller is off: $flags cgroup_enable=$controller"
     done
+    # Docker Desktop adds one in WSL2.
+    type=$(awk 'NF != 6 { print $2; exit }' /proc/mounts)
+    [ -z "$type" ] || problem "the kubelet cannot parse the line of $type in /proc/mounts: unmount it"
+    type=$(stat --file-system --format %T "$([ -d "$state" ] && echo "$state" || echo /var/lib)")
+    [[ ! $type =~ ^(nfs|cifs|smb2|v9fs|overlayfs|ecryptfs)$ ]] \
+        || problem "containerd cannot keep images on $type: mount a local disk at $state"
     grep -qw overlay /proc/filesystems || modprobe --dry-run overlay 2>/dev/null \
         || problem "the kernel has no overlay file system: install the distribution's kernel"
     command -v ip >/dev/null || problem "the command ip is missing: install the package iproute2"
@@ -73,7 +47,7 @@ check_system() {
 }
 
 check_other_clusters() {
-    local unit path remedy="remove that cluster, or use another machine"
+    local unit path reserve remedy="remove that cluster, or use another machine"
     for unit in kubelet k3s k3s-agent k0scontroller k0sworker rke2-server rke2-agent snap.microk8s.daemon-kubelite; do
         ! has_unit "$unit.service" || problem "$unit.service belongs to another cluster: $remedy"
     done
@@ -87,85 +61,59 @@ check_other_clusters() {
         [[ $path > $cni_file ]] || problem "$path configures another pod network: remove it"
     done
     ! is_listening 10250 || problem "the kubelet's port 10250 is in use: stop that program"
-    ! is_listening 6443 || systemctl is-active --quiet martlet \
+    [ -n "$join" ] || ! is_listening 6443 || systemctl is-active --quiet martlet \
         || problem "the API server's port 6443 is in use: stop that program"
-    [ "$(df --output=pcent /var/lib | tr -dc 0-9)" -lt 85 ] \
-        || problem "the kubelet evicts pods while the disk of /var/lib is 85% full: free some space"
+    read -r reserve _ < <(disk_reserve)
+    [ "$(df --output=avail --block-size=1M /var/lib | tr -dc 0-9)" -gt $((reserve * 3 / 2)) ] \
+        || problem "the kubelet evicts pods while /var/lib has under $reserve MiB free: make $((reserve * 3 / 2)) MiB free"
 }
 
-check_service() {
-    local name value
-    for name in listen simulated-nodes advertise-address control-plane-endpoint etcd-servers initial-cluster join \
-        peer-listen; do
-        value=$(setting "$name")
-        case $name=$value in
-        *= | listen=127.0.0.1:6443 | simulated-nodes=0) ;;
-        *) problem "$config has \"$name: $value\": remove it, or join this machine by hand (docs/nodes.md)" ;;
+# Takes over what a step of the binary has printed.
+read_plan() { # command...
+    local lines name value
+    lines=$("$@") || fail "nothing was changed"
+    while read -r name value; do
+        case $name in
+        problem) problem "$value" ;;
+        pods) pods=$value ;;
+        services) services=$value ;;
+        endpoint) join_endpoint=$value ;;
         esac
-    done
-    [ ${#problems[@]} != 0 ] || check_overridden_settings
-    for name in cluster-cidr service-cluster-ip-range; do
-        value=$(setting "$name")
-        # Existing data may have two Service CIDRs.
-        [[ -z $value || ($name = service-* && -e $kubeconfig) ]] || is_range "$value" \
-            || problem "$config has \"$name: $value\": martlet setup needs one IPv4 CIDR, such as 10.50.0.0/16"
-    done
-    check_kept_ranges
+    done <<<"$lines"
 }
 
-# The service's flags take precedence over these. The package's config.yaml has `listen: 127.0.0.1:6443`.
-check_overridden_settings() {
-    local name value
-    for name in listen control-plane-endpoint allocate-node-cidrs; do
-        value=$(setting "$name")
-        case $name=$value in
-        *= | listen=127.0.0.1:6443 | listen=0.0.0.0:6443 | "control-plane-endpoint=$endpoint" | allocate-node-cidrs=true) ;;
-        *) problem "$config has \"$name: $value\", which martlet setup overrides: remove it" ;;
-        esac
-    done
+discover_cluster() {
+    MARTLET_SETUP_TOKEN=$token "$martlet" setup-step discover --server "$join" "${hashes[@]/#/--hash=}" --node "$node" \
+        --own-ca /etc/kubernetes/pki/ca.crt
 }
 
-# A node keeps its pod CIDR, and a data directory its Service CIDR.
-check_kept_ranges() {
-    local asked own
-    asked=$(setting cluster-cidr)
-    own=$(recall "$kept/cluster-cidr")
-    [[ ! -e $changes/joined || ${asked:-$own} = "$own" ]] \
-        || problem "$config has \"cluster-cidr: $asked\", but the pods use $own: remove the setting, or apply it with" \
-            "martlet setup --remove and then martlet setup"
-    asked=$(setting service-cluster-ip-range)
-    own=$(recall "$kept/service-cluster-ip-range")
-    [[ ! -e $kubeconfig || -z $own || ${asked:-$own} = "$own" ]] \
-        || problem "$config has \"service-cluster-ip-range: $asked\", but the cluster keeps $own: remove the setting, or" \
-            "delete the cluster with martlet setup --remove --delete-data"
+# Sets `node`, `pods`, and `server` for a further node. `services` is empty if the range of existing data is not known yet.
+choose_settings() {
+    node=$(recall "$kept/node")
+    node=${node:-$(uname -n | tr '[:upper:]' '[:lower:]')}
+    [[ $node =~ ^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$ ]] \
+        || problem "$node cannot be a node's name: use a host name of letters, digits and dashes"
+    server=$(recall "$server_record") pods=$(recall "$changes/pods") services=''
+    if [ -z "$join$server" ]; then read_plan service_step plan
+    elif [ -z "$join" ]; then
+        [ -e "$changes/joined" ] || problem "this machine has not finished joining $server: repeat the command with --join"
+    elif [[ -z $server && -e $changes/was-active ]]; then
+        problem "this machine has a cluster of its own: run martlet setup --remove first"
+    elif read -r server _ < <(getent ahostsv4 "${join%:*}"); then read_plan discover_cluster
+    else problem "${join%:*} has no IPv4 address: pass the address of the cluster's first machine"
+    fi
 }
 
 check_binary() { # name argument-that-prints-the-version...
     local output
     # bash would run any other file as a script.
     if [[ ! -f $from/$1 || ! -x $from/$1 || $(head -c 4 "$from/$1" | tr -d '\0') != $'\x7fELF' ]]; then
-        problem "$from/$1 is missing or is not an executable binary: see docs/nodes.md"
+        problem "$from/$1 is missing or is not an executable binary: see docs/reference/setup.md"
         return
     fi
     output=$("$from/$1" "${@:2}" 2>&1) || true
     if [[ $output =~ v1\.([0-9]+)\. ]] && ((BASH_REMATCH[1] <= minor && BASH_REMATCH[1] >= minor - 3)); then return; fi
     problem "$from/$1 must have a version from 1.$((minor - 3)) to 1.$minor, but prints: ${output:-nothing}"
-}
-
-check_images() {
-    local archive members index names='' version images image
-    for archive in "$from"/images/*.tar; do
-        if ! members=$(tar --list --file "$archive" 2>/dev/null | grep -E '^(\./)?(index|manifest)\.json$'); then
-            problem "$archive is truncated or is not an image archive: copy it again"
-            continue
-        fi
-        for index in $members; do names+=$(tar --extract --to-stdout --file "$archive" "$index"); done
-    done
-    version=$("$from/kubeadm" version -o short)
-    images=$("$from/kubeadm" config images list --kubernetes-version "${version%%[-+]*}" | grep -E '/(kube-proxy|coredns|pause):')
-    for image in $images $check_image; do
-        [[ $names = *"\"$image\""* ]] || problem "no archive $from/images/*.tar has the image $image: add it"
-    done
 }
 
 check_directory() {
@@ -183,42 +131,12 @@ check_machine() {
         || fail "martlet setup needs Debian or Ubuntu with systemd: on other systems, follow docs/nodes.md"
     check_system
     [ -d "$changes" ] || check_other_clusters
-    check_service
+    ! command -v ip >/dev/null || choose_settings
     [ -z "$from" ] || check_directory
     [ ${#problems[@]} = 0 ] || fail "$(printf '%s\n' "${problems[@]}" "nothing was changed")"
 }
 
-# Prints the range of the service's setting, else the cluster's, else the first free one.
-choose_range() { # setting other-range candidate...
-    local range networks
-    mapfile -t networks < <(machine_networks)
-    range=$(setting "$1")
-    range=${range:-$(recall "$kept/$1")}
-    if [ -n "$range" ]; then
-        # A node has routes to its pods.
-        [ -d "$changes" ] || [ -z "$(overlap "$range" "${networks[@]}")" ] \
-            || fail "$range overlaps this machine's network $(overlap "$range" "${networks[@]}"): change $1 in $config"
-        echo "$range" && return
-    fi
-    for range in "${@:3}"; do
-        [ -n "$(overlap "$range" "${networks[@]}" "$2")" ] || { echo "$range" && return; }
-    done
-    fail "this machine has routes into all of ${*:3}: set $1 in $config"
-}
-
-# Sets `node`, `pods`, `packages` and `services`, which is empty if the range of existing data is not known yet.
-choose_settings() {
-    node=$(recall "$kept/node")
-    node=${node:-$(uname -n | tr '[:upper:]' '[:lower:]')}
-    [[ $node =~ ^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$ ]] \
-        || fail "$node cannot be a node's name: use a host name of letters, digits and dashes"
-    services=''
-    if [ ! -e "$kubeconfig" ] || [ -e "$kept/service-cluster-ip-range" ]; then
-        services=$(choose_range service-cluster-ip-range "$(setting cluster-cidr)" "${service_candidates[@]}")
-    fi
-    pods=$(choose_range cluster-cidr "$services" "${pod_candidates[@]}")
-    [ -z "$(overlap "$pods" "$services")" ] \
-        || fail "the pod CIDR $pods overlaps the Service CIDR $services: change cluster-cidr in $config"
+choose_packages() {
     packages=()
     command -v containerd >/dev/null || packages+=(containerd)
     command -v runc >/dev/null || packages+=(runc)

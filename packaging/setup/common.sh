@@ -1,13 +1,14 @@
 # shellcheck shell=bash disable=SC2034
-# Names and helpers of `martlet setup` and `prepare-node`. `share` is their directory.
+# Names and helpers of `martlet setup` and of the scripts that its services run. `share` is their directory.
 
 martlet=$(realpath -m "${share:?}/../../../bin/martlet")
 data=/var/lib/martlet
 config=/etc/martlet/config.yaml
 kubeconfig=$data/admin.kubeconfig
-# Resolves to loopback here, so that the kubelet and kube-proxy do not depend on the machine's address.
+kubelet_kubeconfig=/etc/kubernetes/kubelet.conf
 endpoint=martlet.internal
-hosts_line="127.0.0.1 $endpoint # martlet setup"
+volumes=/var/lib/martlet-volumes
+# The volumes' pods use it too.
 check_image=registry.k8s.io/e2e-test-images/busybox:1.37.0-1
 
 binaries=/usr/local/lib/martlet-node
@@ -18,6 +19,8 @@ state=/var/lib/martlet-node
 # One file for each fact. `kept` belongs to the cluster's data, and `changes` exists from the first change to the removal.
 kept=$state/kept
 changes=$state/changes
+# On a node that has joined another machine's cluster, it has the address of that machine.
+server_record=$changes/server
 units=/etc/systemd/system
 service_flags=$units/martlet.service.d/setup.conf
 # containerd takes the first file by name: a network plugin's comes before this one, and Podman's after it.
@@ -57,9 +60,13 @@ kubeadm() { PATH=$binaries:$PATH "$binaries/kubeadm" "$@"; }
 has_unit() { systemctl cat "$1" >/dev/null 2>&1; }
 is_in_container() { systemd-detect-virt --container --quiet; }
 
-# Writes in place, because /etc/hosts may be a mount point.
-set_hosts_line() { # [line]
-    local others
-    others=$(awk -v own="$hosts_line" '$0 != own' /etc/hosts)
-    printf '%s\n' "$others" "$@" >/etc/hosts
+service_step() { "$martlet" setup-step "$1" --config "$config" --data-dir "$data" --state "$state"; } # step
+
+# Makes the endpoint's name resolve to these addresses. Writes in place, because /etc/hosts may be a mount point.
+set_endpoint_addresses() { # address...
+    local address lines suffix=" $endpoint # martlet setup"
+    lines=$(sed "/$suffix\$/d" /etc/hosts && for address in "$@"; do echo "$address$suffix"; done)
+    [ "$lines" != "$(cat /etc/hosts)" ] || return 0
+    printf '%s\n' "$lines" >/etc/hosts
+    sync /etc/hosts
 }

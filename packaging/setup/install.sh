@@ -1,29 +1,31 @@
-# shellcheck shell=bash disable=SC2154
-# The steps that make the machine a cluster.
+# shellcheck shell=bash disable=SC2034,SC2154
+# The steps that make the machine a node.
 
 mirror=${MARTLET_KUBERNETES_MIRROR:-https://dl.k8s.io}
 # The check waits for images, which may come over a slow link.
 check_seconds=600
 
 describe_installation() {
-    echo "martlet setup makes this machine a cluster with the node $node. It will:"
+    if [ -n "$server" ]; then echo "martlet setup makes this machine the node $node of the cluster at $server. It will:"
+    else echo "martlet setup makes this machine a cluster with the node $node. It will:"
+    fi
     [ ${#packages[@]} = 0 ] || echo "  install the packages ${packages[*]}"
     cat <<END
   put kubelet, kubeadm and kubectl from ${from:-$mirror} into $binaries, and link kubectl if there is none
-  run martlet.service as the user martlet, on port 6443 of all addresses, with its data in $data
   run kubelet.service, and martlet-containerd.service, which is separate from any other containerd
+  add $endpoint to /etc/hosts, turn on IP forwarding, and keep iptables rules and routes with martlet-network.timer
+  write to $settings, $state, $volumes, /etc/kubernetes, /var/lib/kubelet, /etc/cni/net.d and /opt/cni/bin
+END
+    [ -n "$server" ] || cat <<END
+  run martlet.service as the user martlet, on port 6443 of all addresses, with its data in $data
   use $pods for pods, and ${services:-the range of the existing data} for Services
-  add $endpoint to /etc/hosts, turn on IP forwarding, and add iptables rules
-  write to $settings, $state, /etc/kubernetes, /var/lib/kubelet, /etc/cni/net.d and /opt/cni/bin
-  install kube-proxy and CoreDNS, and check them with a pod
+  install kube-proxy, CoreDNS and a default StorageClass, and check them with a pod
+  open the ports of LoadBalancer Services on the nodes' addresses, unless another controller assigns addresses
 END
 }
 
 record_start() {
     remember "$kept/node" "$node"
-    put "$kept/cluster-cidr" <<<"$pods"
-    remember "$changes/was-enabled" "$(systemctl is-enabled martlet 2>/dev/null || true)"
-    remember "$changes/was-active" "$(systemctl is-active martlet || true)"
     remember "$changes/ip_forward" "$(cat /proc/sys/net/ipv4/ip_forward)"
     remember "$changes/route_localnet" "$(cat /proc/sys/net/ipv4/conf/all/route_localnet)"
 }
@@ -43,16 +45,31 @@ install_packages() {
     [[ " ${packages[*]} " != *" containerd "* ]] || quietly systemctl disable --now containerd
 }
 
-download_binaries() { # directory
-    local version name url curl=(curl --fail --silent --show-error --location --retry 3 --connect-timeout 30 --speed-time 60)
-    version=$("${curl[@]}" "$mirror/release/stable-1.$minor.txt")
-    [[ $version =~ ^v1\.$minor\.[0-9]+$ ]] || fail "$mirror names no version 1.$minor: pass --from"
+fetch() { curl --fail --silent --show-error --location --connect-timeout 30 --speed-time 60 "$@"; }
+
+# Prints the version to download. An installed kubelet keeps its minor version, and stays if the mirror has no newer patch.
+newer_version() {
+    local installed='' series=1.$minor newest retries=3
+    if [[ -e $binaries/kubectl && -e $binaries/kubeadm ]]; then
+        installed=$(kubeadm version -o short)
+        [[ ! $installed =~ ^v(1\.[0-9]+)\. ]] || series=${BASH_REMATCH[1]}
+        retries=0
+    fi
+    if ! newest=$(fetch --retry "$retries" "$mirror/release/stable-$series.txt") || [[ ! $newest =~ ^v$series\.[0-9]+$ ]]; then
+        [ -n "$installed" ] || fail "$mirror names no version $series: pass --from"
+        say "keeping the kubelet $installed, because $mirror names no version $series"
+    elif [ -z "$installed" ] || dpkg --compare-versions "${newest#v}" gt "${installed#v}"; then echo "$newest"
+    fi
+}
+
+download_binaries() { # directory version
+    local version=$2 name url
     mkdir -p "$1"
     for name in kubelet kubeadm kubectl; do
         say "downloading $name $version"
         url=$mirror/release/$version/bin/linux/$(dpkg --print-architecture)/$name
-        "${curl[@]}" --output "$1/$name" "$url"
-        "${curl[@]}" --output "$1/sum" "$url.sha256"
+        fetch --retry 3 --output "$1/$name" "$url"
+        fetch --retry 3 --output "$1/sum" "$url.sha256"
         [ "$(sha256sum <"$1/$name" | cut -c 1-64)" = "$(cut -c 1-64 "$1/sum")" ] || fail "$url does not match its checksum"
     done
 }
@@ -67,12 +84,12 @@ add_link() { # target name
 
 install_binaries() {
     local name source=$from
-    if [ -z "$source" ] && [ ! -e "$binaries/kubectl" ]; then
-        source=$state/downloads
-        download_binaries "$source"
+    if [ -z "$source" ]; then
+        version=$(newer_version)
+        [ -z "$version" ] || { source=$state/downloads && download_binaries "$source" "$version"; }
     fi
-    # kubectl is the last, and so shows that the set is complete.
-    [ -z "$source" ] || for name in kubelet kubeadm kubectl; do put "$binaries/$name" 755 <"$source/$name"; done
+    # kubeadm is the last, and so has the version of a complete set.
+    [ -z "$source" ] || for name in kubelet kubectl kubeadm; do put "$binaries/$name" 755 <"$source/$name"; done
     rm -rf "$state/downloads"
     type -P kubectl >/dev/null || add_link "$binaries/kubectl" /usr/local/bin/kubectl
     # Network plugins expect this directory.
@@ -86,49 +103,6 @@ start_service() { # unit
     timeout 300 systemctl restart "$1" && return
     journalctl --unit "$1" --lines 10 --no-pager --output cat >&2
     fail "$1 did not start: see journalctl -u $1"
-}
-
-# Does what the Debian package does, for an installation from the archive or the source.
-provide_service() {
-    getent group martlet >/dev/null || groupadd --system martlet
-    getent passwd martlet >/dev/null \
-        || useradd --system --gid martlet --home-dir "$data" --no-create-home --shell /usr/sbin/nologin martlet
-    # A purge of the package leaves the directory to root.
-    [[ -d /var/backups/martlet && ! -O /var/backups/martlet ]] \
-        || install -d -m 0700 -o martlet -g martlet /var/backups/martlet
-    [ -e "$config" ] || { remember "$kept/own-config" '' && put "$config" <"$share/config.yaml"; }
-    has_unit martlet.service || remember "$changes/own-unit" ''
-    [ ! -e "$changes/own-unit" ] || put "$units/martlet.service" <"$share/martlet.service"
-}
-
-start_server() {
-    local range taken networks flags="--allocate-node-cidrs true --cluster-cidr $pods"
-    say "starting Martlet"
-    provide_service
-    [ -z "$services" ] || [ -n "$(setting service-cluster-ip-range)" ] || flags+=" --service-cluster-ip-range $services"
-    # The record belongs to the data.
-    [ -e "$kubeconfig" ] || rm -f "$kept/service-cluster-ip-range"
-    put "$service_flags" <<END
-# martlet setup writes this file. Other settings belong in $config.
-[Service]
-ExecStart=
-ExecStart=/bin/sh -c '/bin/bash $share/check-config && exec $martlet serve \\
-    --data-dir $data --config $config \\
-    --listen 0.0.0.0:6443 --control-plane-endpoint $endpoint $flags'
-SyslogIdentifier=martlet
-END
-    start_service martlet
-    cluster=$(kubectl get namespace kube-system -o jsonpath='{.metadata.uid}')
-    range=$(kubectl get servicecidr kubernetes -o jsonpath='{.spec.cidrs[*]}' | tr ' ' ,)
-    put "$kept/service-cluster-ip-range" <<<"$range"
-    check_kept_ranges
-    [ ${#problems[@]} = 0 ] || fail "${problems[@]}"
-    [ "$range" = "$services" ] || say "the existing data has the Service CIDR $range"
-    mapfile -t networks < <(machine_networks)
-    taken=$(overlap "$range" "$pods" "${networks[@]}")
-    [ -z "$taken" ] || [ -e "$changes/addons" ] \
-        || fail "the Service CIDR $range of $data overlaps $taken: change that network, or delete the cluster" \
-            "with martlet setup --remove --delete-data"
 }
 
 start_containerd() {
@@ -181,36 +155,34 @@ END
     start_service martlet-containerd
     [ -z "$from" ] || for archive in "$from"/images/*.tar; do
         say "importing $archive"
-        quietly ctr --address "$socket" --namespace k8s.io images import "$archive" \
-            || fail "containerd cannot import $archive: replace it with an uncompressed OCI or Docker archive"
+        import_images "$archive" >/dev/null
     done
 }
 
 # The token is in a file, because all users can read a command line.
-join_cluster() {
-    local command server token hash ignored=Swap
+join_cluster() { # endpoint token hash...
+    local list ignored=Swap
     systemctl stop kubelet
-    rm -rf /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt} /var/lib/kubelet/pki
-    # kubeadm rejects the name of a node that is ready.
-    quietly kubectl delete node "$node" --ignore-not-found
-    command=$("$martlet" token create --kubeconfig "$kubeconfig" --ttl 15m --print-join-command)
-    read -r _ _ server _ token _ hash _ <<<"$command"
+    rm -rf /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt} /var/lib/kubelet/pki "$changes/nodes"
     # kubeadm rejects cgroup v1, and finds no kernel configuration in a container.
     has_cgroup_v2 && ! is_in_container || ignored+=", SystemVerification"
+    list=$(printf '"%s",' "${@:3}")
     put "$work/join.yaml" <<END
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: JoinConfiguration
-discovery: {bootstrapToken: {apiServerEndpoint: "$server", token: "$token", caCertHashes: ["$hash"]}}
+discovery: {bootstrapToken: {apiServerEndpoint: "$1", token: "$2", caCertHashes: [${list%,}]}}
 nodeRegistration: {name: "$node", criSocket: "unix://$socket", ignorePreflightErrors: [$ignored]}
 END
     quietly kubeadm join --config "$work/join.yaml"
-    quietly "$martlet" token delete --kubeconfig "$kubeconfig" "${token%.*}"
     sync --file-system /etc/kubernetes /var/lib/kubelet
 }
 
-start_kubelet() {
-    local range
+prepare_kubelet() {
+    local reserve size high
     say "starting the kubelet"
+    read -r reserve size < <(disk_reserve)
+    # Unused images go before pods do.
+    high=$((100 - (200 * reserve + size - 1) / size))
     put "$settings/kubelet.conf.d/10-setup.conf" <<END
 # martlet setup writes this file. Put your settings into another one in this directory.
 apiVersion: kubelet.config.k8s.io/v1beta1
@@ -218,11 +190,41 @@ kind: KubeletConfiguration
 # The machine keeps its swap, and pods use none.
 failSwapOn: false
 failCgroupV1: false
+evictionHard:
+  memory.available: 100Mi
+  nodefs.available: ${reserve}Mi
+  nodefs.inodesFree: 5%
+  imagefs.available: ${reserve}Mi
+  imagefs.inodesFree: 5%
+imageGCHighThresholdPercent: $((high < 85 ? 85 : high))
+imageGCLowThresholdPercent: $((high < 85 ? 80 : high - 1))
+END
+    put "$units/martlet-network.service" <<END
+[Unit]
+Description=Repair the pod network of martlet setup
+After=network-online.target docker.service snap.docker.dockerd.service
+
+[Service]
+Type=oneshot
+ExecStart=/bin/bash $share/prepare-node $pods
+TimeoutStartSec=300
+# The journal gets its changes and errors, but not each run.
+SyslogLevel=notice
+LogLevelMax=notice
+END
+    put "$units/martlet-network.timer" <<END
+[Unit]
+Description=Repair the pod network of martlet setup every 10 seconds
+
+[Timer]
+OnActiveSec=10
+OnUnitInactiveSec=10
+AccuracySec=1
 END
     put "$units/kubelet.service" <<END
 [Unit]
 Description=The kubelet of martlet setup
-Wants=network-online.target martlet-containerd.service
+Wants=network-online.target martlet-containerd.service martlet-network.timer
 # Docker protects forwarding with a DROP policy only if it is the one that turns forwarding on.
 After=network-online.target martlet-containerd.service docker.service snap.docker.dockerd.service
 StartLimitIntervalSec=0
@@ -232,7 +234,7 @@ EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
 ExecStartPre=/bin/bash $share/prepare-node $pods
 ExecStart=$binaries/kubelet \$KUBELET_KUBEADM_ARGS --hostname-override=$node \\
     --config=/var/lib/kubelet/config.yaml --config-dir=$settings/kubelet.conf.d \\
-    --kubeconfig=/etc/kubernetes/kubelet.conf --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf
+    --kubeconfig=$kubelet_kubeconfig --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf
 Restart=always
 RestartSec=2
 
@@ -240,108 +242,73 @@ RestartSec=2
 WantedBy=multi-user.target
 END
     mkdir -p /etc/kubernetes/manifests
-    /bin/bash "$share/prepare-node" "$pods"
-    if [ "$(recall "$changes/joined")" = "$cluster" ]; then start_service kubelet
-    else
-        systemctl daemon-reload
-        quietly systemctl enable kubelet
-        join_cluster
-        put "$changes/joined" <<<"$cluster"
-    fi
-    range=$(pod_ranges "$node")
-    cni_configuration true "$range" | put "$cni_file"
+    systemctl daemon-reload
+    quietly systemctl enable kubelet
+    quietly /bin/bash "$share/prepare-node" "$pods"
 }
 
-proxy_uid() { kubectl -n kube-system get "$1" kube-proxy --ignore-not-found -o jsonpath='{.metadata.uid}'; } # resource
+# Repeats a command until it succeeds, and reports what it is waiting for.
+await() { # seconds reporter command...
+    local start=$SECONDS reported=$SECONDS
+    until "${@:3}" &>/dev/null; do
+        ((SECONDS - start < $1)) || return 1
+        ((SECONDS - reported < 20)) || { say "still waiting after $((SECONDS - start)) of $1 s: $($2)" && reported=$SECONDS; }
+        sleep 1
+    done
+}
 
-# A repeated run keeps the user's changes of kube-proxy and CoreDNS, unless kubeadm is another version or kube-proxy's
-# ConfigMap was deleted.
-install_addons() {
-    local in_container=false earlier
-    [ "$(recall "$changes/addons")" != "$cluster $version $pods $(proxy_uid configmap)" ] || return 0
-    earlier=$(proxy_uid daemonset)
-    say "installing kube-proxy and CoreDNS"
-    ! is_in_container || in_container=true
-    addon_configuration "${version%%[-+]*}" "$in_container" >"$work/addons.yaml"
-    printf '%s\n' '' --- 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: InitConfiguration' \
-        "nodeRegistration: {name: \"$node\", criSocket: \"unix://$socket\"}" >>"$work/addons.yaml"
-    quietly kubeadm init phase addon all --config "$work/addons.yaml" --kubeconfig "$kubeconfig"
-    [ -z "$earlier" ] || quietly kubectl -n kube-system rollout restart daemonset kube-proxy
-    put "$changes/addons" <<<"$cluster $version $pods $(proxy_uid configmap)"
+has_pod_network() { /bin/bash "$share/prepare-node" "$pods" && grep -qE "^$node \S+ [0-9]" "$changes/nodes"; }
+network_obstacle() { echo "the node has no pod CIDR"; }
+
+start_pod_network() {
+    await 120 network_obstacle has_pod_network \
+        || fail "the node $node has no pod CIDR: see journalctl -u martlet-network, and the server's log"
 }
 
 # Prints what the check is waiting for.
 obstacles() {
     local list
-    list=$(kubectl -n kube-system get pods --no-headers) || { echo "the server does not respond" && return; }
-    awk '$3 != "Running" && $3 != "Completed" { found = found (found ? ", " : "") $1 " is " $3 }
+    list=$(kubectl -n kube-system get pods --no-headers --field-selector "spec.nodeName=$node") || { echo "the server does not respond" && return; }
+    awk 'NF && $3 != "Running" && $3 != "Completed" { found = found (found ? ", " : "") $1 " is " $3 }
         END { print found ? found : "the pods are running, so a firewall may drop their packets" }' <<<"$list"
 }
 
-await_check() { # pod
-    local start=$SECONDS
-    until kubectl -n kube-system wait "pod/$1" --for=jsonpath='{.status.phase}=Succeeded' --timeout=20s &>/dev/null; do
-        ((SECONDS - start < check_seconds)) || return 1
-        say "still waiting after $((SECONDS - start)) of $check_seconds s: $(obstacles)"
-        # kubectl fails at once if the server is down.
-        sleep 2
-    done
+has_joined() { [ -z "$join" ] || kubectl get node "$node" &>/dev/null; }
+is_ready() { [ "$(kubectl get node "$node" -o jsonpath='{.status.conditions[?(@.type=="Ready")].status}')" = True ]; }
+
+reaches_service() { # namespace name port
+    local address
+    address=$(kubectl -n "$1" get service "$2" -o jsonpath='{.spec.clusterIP}') && timeout 3 bash -c ": </dev/tcp/$address/$3"
 }
 
-# A pod resolves the name of its own Service, and reaches itself through it.
-check_cluster() {
-    local name=martlet-setup-check
-    local script="echo reached >/tmp/index.html; httpd -p 8080 -h /tmp"
-    script+="; until timeout 2 wget -qO- http://$name.kube-system.svc.cluster.local; do sleep 0.5; done"
-    say "waiting for a pod to resolve and reach a Service"
-    quietly kubectl -n kube-system delete "pod/$name" "service/$name" --ignore-not-found --timeout=120s
-    put "$work/check.yaml" <<END
-apiVersion: v1
-kind: Service
-metadata: {name: $name}
-spec: {selector: {app: $name}, ports: [{port: 80, targetPort: 8080}]}
----
-apiVersion: v1
-kind: Pod
-metadata: {name: $name, labels: {app: $name}}
-spec:
-  restartPolicy: OnFailure
-  terminationGracePeriodSeconds: 1
-  automountServiceAccountToken: false
-  nodeSelector: {kubernetes.io/hostname: "$node"}
-  containers: [{name: check, image: "$check_image", command: [sh, -c, "$script"]}]
-END
-    quietly kubectl -n kube-system wait serviceaccount/default --for=create --timeout=120s
-    quietly kubectl -n kube-system create -f "$work/check.yaml"
-    if ! await_check "$name"; then
-        kubectl -n kube-system get pods >&2
-        kubectl get events --all-namespaces --field-selector type=Warning | tail -n 10 >&2
-        fail "the pod kube-system/$name has not reached its Service: see its log, and journalctl -u kubelet"
+# The kubelet's credentials cannot create a pod, so the node itself connects to Services.
+check_further_node() {
+    local unrouted
+    say "waiting for the node to reach the cluster's Services"
+    await "$check_seconds" obstacles is_ready || fail "the node is not ready: see journalctl -u kubelet"
+    await "$check_seconds" obstacles reaches_service default kubernetes 443 \
+        || fail "kube-proxy does not work on this node: see its pod in kube-system"
+    unrouted=$(kubectl get node "$node" -o jsonpath='{.metadata.annotations.martlet\.dev/unrouted-nodes}')
+    if [ -n "$unrouted" ]; then
+        echo "The node has joined, but is not in the subnet of $unrouted: install a network plugin (docs/nodes.md)."
+    elif await "$check_seconds" obstacles reaches_service kube-system kube-dns 53; then echo "The node $node is ready."
+    else
+        fail "the node has joined, but does not reach CoreDNS: check its pods, and that the network between the nodes" \
+            "forwards packets from and to $pods"
     fi
-    # The server must reach the kubelet too.
-    quietly kubectl -n kube-system logs "$name"
-    quietly kubectl -n kube-system delete "pod/$name" "service/$name" --wait=false
 }
 
-install_cluster() {
+install_further_node() {
+    kubeconfig=$kubelet_kubeconfig
     record_start
+    put "$server_record" <<<"$server"
+    put "$changes/pods" <<<"$pods"
     install_packages
     install_binaries
-    start_server
     start_containerd
-    start_kubelet
-    install_addons
-    check_cluster
-    cat <<END
-The cluster is ready. To use kubectl:
-
-    mkdir -p ~/.kube && (umask 077 && sudo cat $kubeconfig >~/.kube/martlet)
-    export KUBECONFIG=~/.kube/martlet
-    kubectl get nodes
-
-To add a node, prepare it as "Add a node" in ${share%/martlet/setup}/doc/martlet/docs/nodes.md describes.
-Then run the command that this prints on it:
-
-    martlet token create --print-join-command
-END
+    prepare_kubelet
+    if has_joined; then start_service kubelet; else join_cluster "$join_endpoint" "$token" "${hashes[@]}"; fi
+    put "$changes/joined" <<<"$server"
+    start_pod_network
+    check_further_node
 }

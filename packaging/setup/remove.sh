@@ -1,15 +1,22 @@
 # shellcheck shell=bash disable=SC2154
 # The steps that undo `martlet setup`, wherever it has stopped.
 
+# A further node may run a member of its own, whose data is not setup's.
+has_own_cluster() { [ -e "$kept/cluster-cidr" ]; }
+
 describe_removal() {
     echo "martlet setup --remove will:"
     [ ! -d "$changes" ] || cat <<END
   delete this node's containers, images and emptyDir volumes, and the pods' logs
-  remove kubelet.service and martlet-containerd.service, with their binaries, settings and iptables rules
-  return martlet.service to its state before the setup
+  remove kubelet.service, martlet-containerd.service and martlet-network.timer, with their files, routes and iptables rules
 END
-    if [ -n "$delete_data" ]; then echo "  DELETE the cluster's objects, keys and volumes in $data, and stop its service"
-    else echo "  keep the cluster's data in $data"
+    [ ! -e "$changes/was-active" ] || echo "  return martlet.service to its state before the setup"
+    if [ -n "$delete_data" ]; then
+        echo "  DELETE this node's volumes in $volumes"
+        ! has_own_cluster || echo "  DELETE the cluster's objects, keys and volumes in $data, and stop its service"
+    else
+        echo "  keep this node's volumes in $volumes"
+        ! has_own_cluster || echo "  keep the cluster's data in $data"
     fi
 }
 
@@ -27,6 +34,7 @@ remove_containers() {
     local cgroup mount namespace
     say "deleting the containers"
     ! has_unit kubelet.service || quietly systemctl disable --now kubelet
+    ! has_unit martlet-network.timer || systemctl stop martlet-network.{timer,service}
     if has_unit martlet-containerd.service; then
         # This also removes the pods' links and rules. What follows suffices if containerd does not work.
         systemctl start martlet-containerd || true
@@ -90,7 +98,9 @@ restore_network() {
     remove_rules ip6tables
     # Docker or virtual machines may have come to depend on it.
     [ ${#bridges[@]} != 0 ] || [ ! -e "$changes/ip_forward" ] || cat "$changes/ip_forward" >/proc/sys/net/ipv4/ip_forward
-    ! grep -qxF "$hosts_line" /etc/hosts || set_hosts_line
+    # The protocol is that of PodNetwork.swift.
+    ip -4 route flush proto 109
+    set_endpoint_addresses
 }
 
 remove_if_empty() { # directory...
@@ -109,7 +119,8 @@ remove_files() {
         link=${link//://}
         [ "$(readlink "$link")" != "$(cat "$record")" ] || rm "$link"
     done
-    rm -f "$cni_file" "$units"/{kubelet,martlet-containerd}.service /var/lib/cni/results/martlet-*
+    rm -f "$cni_file" "$units"/{kubelet,martlet-containerd,martlet-network}.service "$units/martlet-network.timer" \
+        /var/lib/cni/results/martlet-*
     # The user may have files next to these.
     rm -f "$settings"/{containerd.toml,kubelet.conf.d/10-setup.conf} \
         /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt,manifests/.kubelet-keep}
@@ -151,11 +162,10 @@ delete_cluster_data() {
     ! has_unit martlet.service || quietly systemctl disable --now martlet
     empty_directory "$data"
     [ ! -e "$kept/own-config" ] || { rm -f "$config" && remove_if_empty "$(dirname "$config")"; }
-    rm -r "$kept"
-    remove_if_empty "$state"
 }
 
 remove_cluster() {
+    [ ! -e "$server_record" ] || echo "Afterwards, an administrator removes the node from its cluster: kubectl delete node $(cat "$kept/node")"
     if [ -d "$changes" ]; then
         remove_containers
         restore_network
@@ -167,9 +177,19 @@ remove_cluster() {
         mv -T "$changes" "$state/removed"
     fi
     rm -rf "$state/removed"
-    if [ -n "$delete_data" ]; then
+    if [ -z "$delete_data" ]; then
+        if has_own_cluster; then echo "The node is removed. martlet setup brings the cluster back from $data."
+        else echo "The node is removed."
+        fi
+        return
+    fi
+    empty_directory "$volumes"
+    remove_if_empty "$volumes"
+    if has_own_cluster; then
         delete_cluster_data
         echo "The cluster is deleted. Its snapshots are in /var/backups/martlet."
-    else echo "The node is removed. martlet setup brings the cluster back from $data."
+    else echo "The node and its volumes are removed."
     fi
+    rm -r "$kept"
+    remove_if_empty "$state"
 }

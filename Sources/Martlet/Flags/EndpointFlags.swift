@@ -20,7 +20,11 @@ struct EndpointFlags: ParsableArguments {
     /// - Throws: ``SettingError`` naming the flag.
     func endpoint() throws(SettingError) -> ServerURL? {
         guard let text = controlPlaneEndpoint else { return nil }
-        let refusal = SettingError("--control-plane-endpoint", "takes HOST or HOST:PORT, not \"\(text)\"")
+        return try Self.server(text, flag: "--control-plane-endpoint")
+    }
+
+    static func server(_ text: String, flag: String) throws(SettingError) -> ServerURL {
+        let refusal = SettingError(flag, "takes HOST or HOST:PORT, not \"\(text)\"")
         let isIPv6 = !text.hasPrefix("[") && text.filter { $0 == ":" }.count > 1
         let host = isIPv6 ? "[\(text)]" : text
         let hasPort = !host.hasSuffix("]") && host.contains(":")

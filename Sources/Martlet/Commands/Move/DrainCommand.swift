@@ -8,7 +8,7 @@ import Wire
 /// `martlet drain`: empties nodes of any cluster, and starts replacements first.
 struct DrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Drain nodes of any Kubernetes cluster without downtime.",
+        commandName: "drain", abstract: "Drain nodes of any Kubernetes cluster. A Deployment's new pod starts first.",
         discussion: """
             Cordons the nodes, and starts the replacement of each Deployment's pod before that pod leaves. Then evicts \
             the other pods within their disruption budgets. Needs only a kubeconfig, and takes the flags of \

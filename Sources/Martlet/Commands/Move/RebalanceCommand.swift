@@ -10,7 +10,7 @@ import StrategyHost
 struct RebalanceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rebalance",
-        abstract: "Free nodes of any Kubernetes cluster, or balance it, without downtime.",
+        abstract: "Free nodes of any Kubernetes cluster, or balance it. A Deployment's new pod starts first.",
         discussion: """
             Executes the plan that martlet scheduler advise shows. By default, the nodes that stay in use keep room \
             for the pods of any one of them. Needs only a kubeconfig, and does not remove the freed nodes.

@@ -1,3 +1,4 @@
+import ByteText
 import ControlPlane
 import Encodings
 import KubeClient
@@ -7,9 +8,14 @@ import Wire
 
 /// The command with which a new node joins: where the API server is, and by which CA the node recognizes it.
 struct JoinCommand: Equatable {
-    private let server: String
-    /// SHA-256 of the CAs' public keys.
-    private let authorityHashes: [String]
+    struct Authority: Equatable {
+        /// `sha256:HEX` of its public key.
+        let hash: String
+        let pem: String
+    }
+
+    let server: ServerURL
+    let authorities: [Authority]
 
     /// - Parameter clusterInfo: The ConfigMap `kube-public/cluster-info`, which new nodes read too.
     /// - Throws: ``TokenError`` if other machines can't reach the server that it names.
@@ -24,13 +30,19 @@ struct JoinCommand: Equatable {
                 an address for others, as in: martlet serve --listen 0.0.0.0:6443
                 """)
         }
-        self.server = server.authority
-        do throws(PKIError) {
-            authorityHashes = try Certificate.all(pem: authorities).map { certificate throws(PKIError) in
-                SHA256.hexDigest(try certificate.publicKey.der())
-            }
-        } catch { throw Self.unreadable("certificate-authority-data: \(error)") }
-        guard !authorityHashes.isEmpty else { throw Self.unreadable("certificate-authority-data: no certificate") }
+        self.server = server
+        do throws(PKIError) { self.authorities = try Self.authorities(pem: authorities) } catch {
+            throw Self.unreadable("certificate-authority-data: \(error)")
+        }
+        guard !self.authorities.isEmpty else { throw Self.unreadable("certificate-authority-data: no certificate") }
+    }
+
+    static func authorities(pem: [UInt8]) throws(PKIError) -> [Authority] {
+        try Certificate.all(pem: pem).map { certificate throws(PKIError) in
+            Authority(
+                hash: "sha256:" + SHA256.hexDigest(try certificate.publicKey.der()),
+                pem: String(decoding: try certificate.pem(), as: UTF8.self))
+        }
     }
 
     /// Returns the URL of the server and its CAs in PEM.
@@ -53,8 +65,14 @@ struct JoinCommand: Equatable {
     }
 
     /// The words for a shell.
-    func text(_ token: JoinToken) -> String {
-        let hashes = authorityHashes.map { " --discovery-token-ca-cert-hash sha256:\($0)" }.joined()
-        return "kubeadm join \(server) --token \(token.text)\(hashes)"
+    func text(_ token: JoinToken) -> String { "kubeadm join \(server.authority) \(credentials(token))" }
+
+    /// - Parameter address: Replaces the server's name.
+    func setupText(_ token: JoinToken, address: String?) -> String {
+        "martlet setup --join \(address.map { "\($0):\(server.port)" } ?? server.authority) \(credentials(token))"
+    }
+
+    private func credentials(_ token: JoinToken) -> String {
+        "--token \(token.text)" + authorities.map { " --discovery-token-ca-cert-hash \($0.hash)" }.joined()
     }
 }

@@ -2,6 +2,7 @@ import APIClient
 import APIErrors
 import ArgumentParser
 import Authentication
+import ByteText
 import ControlPlane
 import KubeClient
 import Kubernetes
@@ -16,7 +17,8 @@ struct TokenCommand: AsyncParsableCommand {
             A bootstrap token lets a machine request a node certificate. To print the command to run on \
             the new node:
 
-                martlet token create --print-join-command
+                martlet token create --print-setup-command    # on Debian or Ubuntu
+                martlet token create --print-join-command     # with kubeadm
             """,
         subcommands: [Create.self, List.self, Delete.self, Generate.self])
 
@@ -24,7 +26,9 @@ struct TokenCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Create a token and print it.")
         @Argument(help: "Token such as abcdef.0123456789abcdef. Default: a random one.") var token: String?
         @OptionGroup var server: ServerOption
-        @Flag(help: "Print the command that joins a node instead of the token.") var printJoinCommand = false
+        @Flag(help: "Print the kubeadm command that joins a node instead of the token.") var printJoinCommand = false
+        @Flag(help: "Print the martlet setup command that joins a node instead of the token.")
+        var printSetupCommand: Bool = false
         @Option(help: "How long the token is valid, such as 90m; 0 for no limit.") var ttl = "24h0m0s"
         @Option(help: "Description of the token.") var description = ""
         @Option(help: "Comma-separated usages: signing (for cluster discovery) and authentication.")
@@ -34,6 +38,9 @@ struct TokenCommand: AsyncParsableCommand {
         var groups = JoinToken.defaultGroup
 
         func run() async throws {
+            guard !printJoinCommand || !printSetupCommand else {
+                throw SettingError("--print-setup-command", "is not for --print-join-command")
+            }
             var token = try token.map { text throws(TokenError) in try JoinToken(text) } ?? .random()
             token.description = description
             token.usages = Set(Self.words(usages)).sorted()
@@ -48,16 +55,28 @@ struct TokenCommand: AsyncParsableCommand {
         /// Returns what is printed.
         private func create(_ token: JoinToken, _ client: HTTPAPIClient) async throws -> String {
             var text = token.text
-            if printJoinCommand {
+            if printJoinCommand || printSetupCommand {
                 // Without an address for nodes, no token is left behind.
                 let map = try await client.get(CoreV1.ConfigMap.self, namespace: "kube-public", name: "cluster-info")
-                text = try JoinCommand(clusterInfo: map).text(token)
+                let command = try JoinCommand(clusterInfo: map)
+                text =
+                    printJoinCommand
+                    ? command.text(token) : command.setupText(token, address: try await address(for: command, client))
             }
             do throws(APIError) { _ = try await client.create(token.object) } catch {
                 guard error.isAlreadyExists else { throw error }
                 throw TokenError("a token with id \(goQuoted(token.id)) already exists")
             }
             return text
+        }
+
+        /// Returns nil unless the server has a name that only its nodes can resolve.
+        private func address(for command: JoinCommand, _ client: HTTPAPIClient) async throws -> String? {
+            guard command.server.host == SetupSettings.endpoint else { return nil }
+            guard let address = try await client.serverAddresses(port: command.server.port).first else {
+                throw TokenError("the Service kubernetes has no IPv4 endpoint for other machines: see martlet doctor")
+            }
+            return address
         }
 
         /// Nil for a token that never expires.

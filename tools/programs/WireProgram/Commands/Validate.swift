@@ -64,7 +64,8 @@ struct Validate: AsyncParsableCommand {
 
     func run() async throws {
         var hasErrors = false
-        try await reporting {
+        let isOfWire: Bool = ProcessArguments.all.first?.hasSuffix(MartletWire.name) == true
+        try await reporting(as: isOfWire ? MartletWire.name : "martlet validate") {
             guard !json || format ?? .json == .json else { throw Failure(.usage, "--json conflicts with --output") }
             let results: Results
             do { results = try await check() } catch let error as RepositoryError { throw Failure(error) }

@@ -1,0 +1,117 @@
+import Controllers
+import Testing
+import Wire
+
+@testable import martlet
+
+@Suite("The pod network of martlet setup")
+struct PodNetworkTests {
+    private static let subnet =
+        #"{"dst": "default", "gateway": "192.0.2.1", "dev": "eth0"}, {"dst": "192.0.2.0/24", "dev": "eth0"}"#
+    private static let links = """
+        {"ifname": "eth0", "mtu": 1500}, {"ifname": "wg0", "mtu": 1420}, {"ifname": "veth1", "mtu": 1500, "link_netnsid": 3}
+        """
+
+    private func network(routes: String = "", others: [String] = [], isInUse: Bool = true) throws -> PodNetwork {
+        func list(_ text: String) throws -> [Value] { try Value(json: Array(#"{"a": [\#(text)]}"#.utf8)).items("a") }
+        let host = HostNetwork(
+            routes: try list(Self.subnet + (routes.isEmpty ? "" : ", " + routes)), links: try list(Self.links),
+            namespaces: try list(#"{"name": "cni-1", "id": 3}"#))
+        return PodNetwork(
+            node: "own", pods: try #require(IPv4Range("10.244.0.0/16")),
+            nodes: (["own 192.0.2.10 10.244.0.0/24"] + others).compactMap(KnownNode.init(line:)), host: host,
+            isInUse: isInUse)
+    }
+
+    private func lines(_ commands: [HostCommand]) -> [String] { commands.map { $0.words.joined(separator: " ") } }
+
+    @Test func routesOnlyToPodsOfItsSubnet() throws {
+        let others = [
+            "near 192.0.2.11 10.244.1.0/24", "far 198.51.100.1 10.244.2.0/24", "new - -",
+            "thief 192.0.2.12 192.0.2.0/24",
+            "twin 192.0.2.13 10.244.0.0/25", "manual 198.51.100.2 10.244.3.0/24", "kept 192.0.2.14 10.244.4.0/24",
+        ]
+        let routes = """
+            {"dst": "10.244.3.0/24", "dev": "wg0"}, {"dst": "10.244.9.0/24", "gateway": "192.0.2.9", "protocol": "109"},
+            {"dst": "10.244.4.0/24", "gateway": "192.0.2.14", "protocol": "109"}
+            """
+        let own = try network(routes: routes, others: others)
+        #expect(
+            lines(own.routeChanges) == [
+                "ip route delete 10.244.9.0/24 proto 109", "ip route replace 10.244.1.0/24 via 192.0.2.11 proto 109",
+            ])
+        #expect(own.unrouted == ["far"])
+        let replaced = try network(routes: routes, others: others, isInUse: false)
+        #expect(replaced.routeChanges.map { $0.words[2] } == ["delete", "delete"] && replaced.unrouted.isEmpty)
+    }
+
+    @Test(arguments: [
+        ("", 1500), (#"{"dst": "default", "dev": "wg0", "table": "51820"}"#, 1420),
+        (#"{"dst": "128.0.0.0/1", "dev": "wg0"}"#, 1420),
+        (#"{"dst": "default", "dev": "eth0", "metrics": [{"mtu": 1442}]}"#, 1442),
+        (#"{"dst": "10.9.0.0/24", "dev": "wg0"}"#, 1500),
+        (#"{"dst": "default", "nexthops": [{"dev": "eth0"}, {"dev": "wg0"}]}"#, 1420),
+    ])
+    func fitsEveryDefaultRoute(route: String, mtu: Int64) throws {
+        let own = try network(routes: #"{"dst": "10.244.0.2", "dev": "veth1"}"# + (route.isEmpty ? "" : ", " + route))
+        #expect(own.mtu == mtu)
+        let changes = ["ip -netns cni-1 link set eth0 mtu \(mtu)", "ip link set veth1 mtu \(mtu)"]
+        #expect(lines(own.linkChanges) == (mtu == 1500 ? [] : changes))
+    }
+
+    @Test func keepsAppendedPlugins() throws {
+        let old = try Value(
+            json: Array(#"{"plugins": [{"ipMasq": true}, {"type": "portmap"}, {"type": "mesh"}]}"#.utf8))
+        let new = try #require(try network().configuration(replacing: old))
+        #expect(new.items("plugins").map { $0.text("type") } == ["ptp", "portmap", "mesh"])
+        #expect(try network().configuration(replacing: try Value(json: new.json)) == nil)
+    }
+
+    @Test(arguments: [
+        ([], 1),
+        (["FORWARD -d 169.254.169.254/32 -j DROP", "FORWARD -j REJECT --reject-with icmp-host-prohibited"], 2),
+        (["FORWARD -m conntrack --ctstate INVALID -j DROP", "FORWARD -p tcp -j REJECT", "FORWARD -j DROP"], 2),
+        (["FORWARD -i a -j DROP", #"FORWARD -m comment --comment "-s \"a\" b" -m state --state NEW -j DROP"#], 2),
+        (["FORWARD -j own", "FORWARD -j DROP", "own -j LOG", "own -j REJECT"], 1),
+        (["FORWARD -j own", "own -m addrtype --dst-type LOCAL -j RETURN", "own -j DROP"], 2),
+        (["FORWARD -j ufw-before-forward", "FORWARD -j ufw-after-forward", "FORWARD -j ufw-reject-forward"], 2),
+        (["FORWARD -j a", "a -j a"], 2),
+    ])
+    func followsSpecificRulesAndPrecedesTheFinalOne(rules: [String], place: Int) {
+        func changes(_ rules: [String]) -> [String] {
+            FirewallTable(name: "filter", lines: [":M - [0:0]"] + rules.map { "-A \($0)" })
+                .changes(filling: "M", with: [], from: "FORWARD", moves: true)
+        }
+        #expect(changes(rules) == ["-I FORWARD \(place) -j M"])
+        var repaired = rules
+        repaired.insert("FORWARD -j M", at: place - 1)
+        #expect(changes(repaired).isEmpty)
+        #expect(
+            changes(repaired + ["FORWARD -j M"]) == ["-D FORWARD -j M", "-D FORWARD -j M", "-I FORWARD \(place) -j M"])
+    }
+
+    @Test func replacesTheMasqueradingOfSinglePods() throws {
+        let own = #"POSTROUTING -s 10.244.0.2/32 -m comment --comment "name: \"martlet\" id: \"1\"" -j CNI-1"#
+        let podman = #"POSTROUTING -s 10.88.0.2/32 -m comment --comment "name: \"podman\" id: \"2\"" -j CNI-2"#
+        let table = FirewallTable(name: "nat", lines: ["-A " + own, "-A " + podman])
+        let input = try #require(try network().changes(ofNAT: table)?.input)
+        #expect(input.hasSuffix("-D \(own)\n-F CNI-1\n-X CNI-1\nCOMMIT\n") && !input.contains("CNI-2"))
+    }
+
+    @Test func reportsThePortsAtTheNodesAddress() throws {
+        let sockets = [
+            "tcp 0.0.0.0:80", "tcp [::]:8080", "tcp *:40000", "tcp 127.0.0.1:10248", "udp 127.0.0.53%lo:53",
+            "udp 192.0.2.10%eth0:68", "udp 0.0.0.0:45000", "tcp 192.168.122.1:53", "tcp [::ffff:192.0.2.10]:9000",
+        ].map { $0.replacing(" ", with: "  LISTEN 0  128  ") + " *:*" }
+        let record =
+            #"{"containerId": "c1", "capabilityArgs": {"portMappings": [{"HostPort": 514, "Protocol": "udp"}]}}"#
+        let ports = HostPorts(
+            sockets: sockets, sshSettings: ["#Port 22", "port\t2222"],
+            attachments: [HostPorts.Attachment(record: try Value(json: Array(record.utf8)))])
+        #expect(
+            ports.taken(at: IPAddress("192.0.2.10")) == "68/UDP,80/TCP,514/UDP,2222/TCP,8080/TCP,9000/TCP,40000/TCP")
+        #expect(ports.repairs(ofNAT: FirewallTable(name: "nat", lines: [])).count == 1)
+        #expect(
+            ports.repairs(ofNAT: FirewallTable(name: "nat", lines: ["-A CNI-HOSTPORT-DNAT --comment c1 -j X"])).isEmpty)
+    }
+}
