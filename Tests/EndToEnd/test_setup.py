@@ -136,8 +136,6 @@ def machine(tmp_path):
             skip_on_this_machine(f"cannot make a fresh Debian: {reason}")
         write_offline_directory(machine)
         shutil.copy(next(pathlib.Path(PACKAGES).glob("martlet_*.deb")), machine.root / "opt/martlet.deb")
-        if containerd := os.environ.get("MARTLET_CONTAINERD"):
-            shutil.copytree(containerd, machine.root / "usr/local/bin", dirs_exist_ok=True)
         yield machine
     finally:
         machine.close()
@@ -408,6 +406,9 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     done = machine.run(*SETUP, stdin="y\n")
     assert done.returncode == 1 and "cannot import /opt/offline/images/0.tar" in done.stderr, done
     damaged.unlink()
+    if containerd := os.environ.get("MARTLET_CONTAINERD"):
+        for node in (machine, second):
+            shutil.copytree(containerd, node.root / "usr/sbin", dirs_exist_ok=True)
     # What Docker does.
     machine("systemctl", "start", "containerd")
     machine("iptables", "--policy", "FORWARD", "DROP")
