@@ -19,7 +19,15 @@ ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 PREFIX = "martlet-booted-"
 #: The machine has no network, so apt finds these in its cache.
-DOWNLOADS = ["containerd", "runc", "iptables", "containernetworking-plugins", "busybox-static"]
+DOWNLOADS = [
+    "containerd",
+    "runc",
+    "iptables",
+    "containernetworking-plugins",
+    "busybox-static",
+    "curl",
+    "ca-certificates",
+]
 
 
 def child(pid):

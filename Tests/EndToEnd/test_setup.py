@@ -6,6 +6,7 @@ directory with another version's containerd, ctr and containerd-shim-runc-v2.
 """
 
 import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -32,6 +33,7 @@ BUSYBOX = re.search(r"check_image=(.*)", (ROOT / "packaging/setup/common.sh").re
 KUBECONFIG = "/var/lib/martlet/admin.kubeconfig"
 CONFIG = "etc/martlet/config.yaml"
 SETUP = ("martlet", "setup", "--from", "/opt/offline")
+IMAGES = ("ctr", "--address=/run/martlet-node/containerd.sock", "-n=k8s.io", "images")
 ENTRYPOINTS = {
     "/pause:": ["sh", "-c", "trap exit TERM; while :; do sleep 86400 & wait; done"],
     "/kube-proxy:": [],
@@ -285,7 +287,7 @@ def check_import(machine):
     machine.write_images(machine.root / "tmp/own.tar", [], {"own:1": []})
     machine("gzip", "-1", "/tmp/own.tar")
     assert machine("martlet", "setup", "--import", "/tmp/own.tar.gz") == "docker.io/library/own:1\n"
-    listed = machine("ctr", "--address=/run/martlet-node/containerd.sock", "-n=k8s.io", "images", "list").splitlines()
+    listed = machine(*IMAGES, "list").splitlines()
     for image in ("docker.io/library/own:1", BUSYBOX):
         assert any(line.startswith(f"{image} ") and "pinned=pinned" in line for line in listed)
     assert "not an image archive" in machine.run("martlet", "setup", "--import", "/etc/hosts").stderr
@@ -386,6 +388,31 @@ def check_second_node(machine, second, subnet):
     eventually(lambda: field(machine, ".status.loadBalancer.ingress[*].ip", "service/front") == FIRST)
 
 
+def check_patch_release(machine):
+    """The mirror is a directory, whose binaries report a newer patch. No registry has that kube-proxy."""
+    old = machine("/opt/offline/kubeadm", "version", "-o", "short").strip()
+    new = old[:-1] + "9"
+    release = machine.root / "opt/mirror/release"
+    binaries = release / new / "bin/linux" / call("dpkg", "--print-architecture").strip()
+    binaries.mkdir(parents=True)
+    (release / f"stable-{old[1:].rpartition('.')[0]}.txt").write_text(new)
+    for name in ("kubelet", "kubeadm", "kubectl"):
+        content = (KUBERNETES / name).read_bytes().replace(old.encode(), new.encode())
+        (binaries / name).write_bytes(content)
+        (binaries / f"{name}.sha256").write_text(hashlib.sha256(content).hexdigest())
+    words = ("env", "MARTLET_KUBERNETES_MIRROR=file:///opt/mirror", "martlet", "setup", "--yes")
+    proxy = (".spec.template.spec.containers[0].image", "-n=kube-system", "daemonset/kube-proxy")
+    image = field(machine, *proxy)
+    done = machine.run(*words)
+    assert done.returncode == 0 and "keeping kube-proxy" in done.stderr and field(machine, *proxy) == image, done
+    eventually(lambda: field(machine, ".status.nodeInfo.kubeletVersion", "node/one") == new)
+    machine(*IMAGES, "tag", image, image.replace(old, new))
+    shutil.rmtree(release.parent)
+    done = machine.run(*words)
+    assert done.returncode == 0 and f"keeping the kubelet {new}" in done.stderr, done
+    assert field(machine, *proxy).endswith(new)
+
+
 def network_findings(machine):
     report = json.loads(machine.run("martlet", "doctor", "--json", "--kubeconfig", KUBECONFIG).stdout)
     return [found["message"] for found in report["findings"] if found["check"] in ("network", "volumes")]
@@ -395,6 +422,8 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     # In the preferred range of Services.
     machine.boot("10.96.5.10")
     machine("dpkg", "--install", "/opt/martlet.deb")
+    # Its package adds a directory to /usr/local.
+    machine("apt-get", "install", "--yes", "--no-install-recommends", "ca-certificates")
     before = footprint(machine)
     check_refusals(machine)
     assert footprint(machine) == before
@@ -456,6 +485,7 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     eventually(lambda: field(machine, ".items", "pv") == "[]")
     assert list((machine.root / "var/lib/martlet-volumes").iterdir()) == []
 
+    check_patch_release(machine)
     check_changed_ranges(machine)
 
     own_files = [machine.root / "etc/kubernetes" / name for name in ("notes.txt", "manifests/own.yaml")]

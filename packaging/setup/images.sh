@@ -3,6 +3,10 @@
 
 images() { ctr --address "$socket" --namespace k8s.io images "$@"; }
 
+need_image() { # name
+    [ -n "$(images list --quiet "name==$1")" ] || quietly images pull --hosts-dir "$settings/registries" "$1"
+}
+
 # Prints the parts of an archive that have its images' names.
 archive_index() { # archive
     local members index

@@ -281,6 +281,8 @@ reaches_service() { # namespace name port
     address=$(kubectl -n "$1" get service "$2" -o jsonpath='{.spec.clusterIP}') && timeout 3 bash -c ": </dev/tcp/$address/$3"
 }
 
+dns_obstacle() { echo "CoreDNS does not respond"; }
+
 # The kubelet's credentials cannot create a pod, so the node itself connects to Services.
 check_further_node() {
     local unrouted
@@ -291,7 +293,7 @@ check_further_node() {
     unrouted=$(kubectl get node "$node" -o jsonpath='{.metadata.annotations.martlet\.dev/unrouted-nodes}')
     if [ -n "$unrouted" ]; then
         echo "The node has joined, but is not in the subnet of $unrouted: install a network plugin (docs/nodes.md)."
-    elif await "$check_seconds" obstacles reaches_service kube-system kube-dns 53; then echo "The node $node is ready."
+    elif await 120 dns_obstacle reaches_service kube-system kube-dns 53; then echo "The node $node is ready."
     else
         fail "the node has joined, but does not reach CoreDNS: check its pods, and that the network between the nodes" \
             "forwards packets from and to $pods"

@@ -154,7 +154,7 @@ release_packages() {
     done
     [ ${#names[@]} != 0 ] || return 0
     quietly apt-mark auto "${names[@]}"
-    echo "apt-get autoremove now removes these packages, unless others need them: ${names[*]}"
+    echo "martlet setup has installed these packages, and apt-get autoremove removes those that nothing else needs: ${names[*]}"
 }
 
 delete_cluster_data() {

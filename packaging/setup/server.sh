@@ -88,10 +88,15 @@ install_addons() {
     wanted="$cluster $version $pods $(proxy_uid configmap)"
     [ "$earlier" != "$wanted" ] || return 0
     if [[ $earlier = "$cluster ${version%.*}."*" $pods ${wanted##* }" && -n $(proxy_uid daemonset) ]]; then
-        say "upgrading kube-proxy to $version"
         image=$(kubectl -n kube-system get daemonset kube-proxy -o jsonpath='{.spec.template.spec.containers[0].image}')
-        quietly kubectl -n kube-system set image daemonset/kube-proxy "kube-proxy=${image%:*}:${version%%[-+]*}"
-        put "$changes/addons" <<<"$wanted"
+        image=${image%:*}:${version%%[-+]*}
+        # The old pod stops before the new one pulls its image.
+        if need_image "$image"; then
+            say "changing kube-proxy to $version"
+            quietly kubectl -n kube-system set image daemonset/kube-proxy "kube-proxy=$image"
+            put "$changes/addons" <<<"$wanted"
+        else say "keeping kube-proxy, because $image cannot be pulled: import it, and run the command again"
+        fi
         return
     fi
     earlier=$(proxy_uid daemonset)

@@ -25,6 +25,8 @@ extension ClusterObservation {
             .problem,
             "\(sample["field"]) in the ConfigMap kube-system/\(sample["configmap"]) is \(value), "
                 + "but the server has \(sample["expected"])",
-            remedy: "Correct the flags or the ConfigMap, or delete it to have it generated again (docs/nodes.md).")
+            remedy:
+                "Correct the flags or the ConfigMap, or delete it to have it generated again (docs/reference/setup.md)."
+        )
     }
 }

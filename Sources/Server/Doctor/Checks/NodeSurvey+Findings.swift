@@ -41,7 +41,7 @@ extension NodeSurvey {
                 .problem,
                 "these volumes are inside /var/lib/martlet, and a pod on another node finds them empty: "
                     + untied.sorted().joined(separator: ", "),
-                remedy: "Copy their files to new claims (docs/nodes.md).")
+                remedy: "Copy their files to new claims (docs/reference/setup.md).")
         ]
     }
 
