@@ -381,6 +381,8 @@ def check_second_node(machine, second, subnet):
         node("iptables", "--delete", "FORWARD", "--jump", "REJECT")
         node("iptables", "--flush", "INPUT")
 
+    # containerd then stops the pods without removing their network, as after a timeout.
+    second("rm", "/usr/lib/cni/ptp")
     assert "kubectl delete node two" in second("martlet", "setup", "--remove", "--delete-data", "--yes")
     eventually(lambda: footprint(second) == before)
     assert "-A " not in second("iptables-save")

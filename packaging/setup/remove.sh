@@ -26,15 +26,26 @@ own_mounts() { # the deepest first
 
 # The network namespaces of pods. Podman has its own in the same directory.
 own_namespaces() {
+    local range link
     cat "$runtime"/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json </dev/null \
         | grep -oE '/run/netns/cni-[0-9a-f-]+' || true
+    # A pod whose stop has failed halfway has only its link.
+    range=$(recall "$changes/pods")
+    range=${range:-$(recall "$kept/cluster-cidr")}
+    [ -z "$range" ] || for link in $(ip -4 route show root "$range" | grep -oE '\<veth\w+'); do
+        ip -oneline link show dev "$link" 2>/dev/null | sed -n 's|.* link-netns \(cni-[0-9a-f-]*\).*|/run/netns/\1|p' || true
+    done
 }
 
 remove_containers() {
     local cgroup mount namespace
     say "deleting the containers"
     ! has_unit kubelet.service || quietly systemctl disable --now kubelet
-    ! has_unit martlet-network.timer || systemctl stop martlet-network.{timer,service}
+    if has_unit martlet-network.timer; then
+        systemctl stop martlet-network.{timer,service}
+        # A run that is stopped counts as failed.
+        ! systemctl is-failed --quiet martlet-network || systemctl reset-failed martlet-network
+    fi
     if has_unit martlet-containerd.service; then
         # This also removes the pods' links and rules. What follows suffices if containerd does not work.
         systemctl start martlet-containerd || true
