@@ -111,7 +111,7 @@ def test_rotate_all_keys(tmp_path):
         Runbook(shell, OPERATIONS, "Rotate the CA") as authority,
         Runbook(shell, "docs/encryption.md", "Rotate an encryption key") as encryption,
     ):
-        pair = Pair(shell, f"- aesgcm: {{keys: [{{name: key1, secret: {old}}}]}}")
+        pair = Pair(shell, f"- secretbox: {{keys: [{{name: key1, secret: {old}}}]}}")
         kept, token = shell.run(CREATE), shell.run(TOKEN)
         signing.run({"martlet-data": "n1"})
         authority.run({"martlet-data": "n1"})
@@ -119,9 +119,9 @@ def test_rotate_all_keys(tmp_path):
         for _ in range(2):
             pair.restart_in_turn(authority.take() + signing.take(), encryption.take(), kept)
             assert all(accepts(shell, server, token) for server in pair.servers.values())
-        assert "aesgcm/key1 is still in use" in shell.run("martlet doctor || true")
+        assert "secretbox/key1 is still in use" in shell.run("martlet doctor || true")
         eventually(functools.partial(shell.run, encryption.take()))
-        assert "aesgcm/key1" not in shell.run("martlet doctor || true")
+        assert "secretbox/key1" not in shell.run("martlet doctor || true")
         pair.restart_in_turn(authority.take() + "martlet serve", encryption.take(), kept)
         assert not any(accepts(shell, server, token) for server in pair.servers.values())
         authority.run()
