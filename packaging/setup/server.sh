@@ -16,8 +16,13 @@ provide_service() {
 
 # A second controller would fight with one that is at work, such as MetalLB.
 has_other_load_balancers() {
-    [ -n "$(kubectl get services --all-namespaces -o go-template='{{range .items}}{{if not .spec.loadBalancerClass}}
-        {{- if .status.loadBalancer.ingress}}{{if not .status.conditions}}x{{end}}{{end}}{{end}}{{end}}')" ]
+    local lines
+    # One line for each Service with an address, with its conditions.
+    lines=$(kubectl get services --all-namespaces -o go-template='{{range .items}}
+        {{- if and (not .spec.loadBalancerClass) .status.loadBalancer.ingress}}
+        {{- .metadata.name}} {{range .status.conditions}}{{.type}} {{end}}{{"\n"}}{{end}}{{end}}') \
+        || fail "the cluster's Services cannot be listed"
+    [ -n "$lines" ] && grep -qv ' martlet.dev/NodeAddresses ' <<<"$lines"
 }
 
 start_server() {
