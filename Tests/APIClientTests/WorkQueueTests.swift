@@ -17,6 +17,15 @@ struct WorkQueueTests {
         #expect(queue.next(now: .zero) == nil)
     }
 
+    @Test("keeps nothing of a key whose delay was ended, and leaves the other keys as they are")
+    mutating func endedDelays() {
+        for (index, key) in ["a", "b", "c"].enumerated() { queue.add(key, due: .seconds(1000 + index), now: .zero) }
+        for key in ["b", "absent", "a"] { queue.endDelay(of: key) }
+        #expect([queue.next(now: .zero), queue.next(now: .zero), queue.next(now: .zero)] == ["b", "a", nil])
+        #expect(queue.nextDue == .seconds(1002))
+        #expect(queue.next(now: .seconds(1002)) == "c")
+    }
+
     @Test("takes turns among namespaces")
     func turns() {
         var queue = WorkQueue<ObjectKey>()

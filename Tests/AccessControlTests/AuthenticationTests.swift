@@ -1,6 +1,7 @@
 import APIErrors
 import Authentication
 import Kubernetes
+import Synchronization
 import Testing
 import Wire
 
@@ -226,6 +227,30 @@ struct ServiceAccountTokenTests {
             ])
         #expect(status.user.extra == ["authentication.kubernetes.io/credential-id": ["JTI=j1"]])
         #expect(status.audiences == [Self.audience])
+    }
+
+    @Test("are verified again only if they were not used for minutes")
+    func idle() async throws {
+        let verified = Mutex<[String]>([])
+        let payload = claims()
+        let authenticator = Authenticator(
+            serviceAccounts: ServiceAccountTokens(
+                issuers: [Self.audience], audiences: [Self.audience],
+                verify: { token in
+                    verified.withLock { $0.append(token) }
+                    return payload
+                }, lookup: { _, _, _ in .init(uid: "u-robot") }),
+            audiences: [Self.audience])
+        let uses: [(String, Int64)] = [
+            ("idle", 0), ("busy", 0), ("idle", 1), ("busy", 200), ("second", 300), ("busy", 400), ("third", 600),
+            ("busy", 601), ("idle", 601),
+        ]
+        for (token, seconds) in uses {
+            let request = AuthenticationV1.TokenReview { $0.spec.token = token }
+            let review = try await authenticator.evaluate(request, now: Timestamp(seconds: now.seconds + seconds))
+            #expect(review.status.authenticated)
+        }
+        #expect(verified.withLock { $0 } == ["idle", "busy", "second", "third", "idle"])
     }
 
     @Test("carry the pod that they belong to, and die with it")

@@ -47,6 +47,20 @@ struct RecentReplicasTests {
         #expect(pods[0].containerDevices != nil && pods[0].containerDevices === pods[1].containerDevices)
     }
 
+    @Test("are kept until the pod that they were derived from is deleted")
+    func deleted() throws {
+        let known = RecentReplicas()
+        let gpus = Self.first.replacing(#""cpu":"1""#, with: #""a.example/gpu":"1""#)
+        let pods = try ["u1", "u2"].map {
+            try pod(gpus.replacing(#""name":"a""#, with: #""uid":"\#($0)""#), isEncoded: true)
+        }
+        let first = try #require(PodDescription(pods[0], known: known).containerDevices)
+        known.forget(pods[1].metadata)
+        #expect(PodDescription(pods[1], known: known).containerDevices === first)
+        known.forget(pods[0].metadata)
+        #expect(PodDescription(pods[1], known: known).containerDevices !== first)
+    }
+
     @Test("are not kept if they are large")
     func large() throws {
         let known = RecentReplicas()

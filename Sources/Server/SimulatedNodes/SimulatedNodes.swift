@@ -134,7 +134,8 @@ public final class SimulatedNodes: Sendable {
         if isOver { examiner.forget(pod.metadata.uid) }
         guard let node = table[pod.spec.nodeName] else { return }
         if isOver { node.state.withLock { $0.pool.release(pod.metadata.uid) } } else { recordAddress(of: pod, node) }
-        if change.new != nil { enqueue(pod, node) }
+        if change.new != nil { return enqueue(pod, node) }
+        podWork.endDelay(of: IndexedKey(index: node.place.index, subject: change.key))
     }
 
     private func recordAddress(of pod: CoreV1.Pod, _ node: SimulatedNode) {

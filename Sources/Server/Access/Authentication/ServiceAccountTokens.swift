@@ -60,7 +60,7 @@ public struct ServiceAccountTokens: Sendable {
     func bearer(
         of token: String, for wanted: [String], now: Timestamp
     ) async throws(Authenticator.Refusal) -> Authenticator.Bearer? {
-        guard let known = verified(token) else { return nil }
+        guard let known = verified(token, now: now) else { return nil }
         let claims: ServiceAccountClaims = known.claims
         let own = claims.audiences.isEmpty ? audiences : claims.audiences
         let shared = own == wanted ? own : own.filter(TextSet(wanted).contains)
@@ -74,14 +74,14 @@ public struct ServiceAccountTokens: Sendable {
         return Authenticator.Bearer(user: known.user, audiences: shared)
     }
 
-    /// Returns the claims of a token that this server signed. Each signature is verified once.
-    private func verified(_ token: String) -> VerifiedToken? {
+    /// Returns the claims of a token that this server signed.
+    private func verified(_ token: String, now: Timestamp) -> VerifiedToken? {
         if let known = verified.token(token) { return known }
         guard let payload = verify(token), let claims = ServiceAccountClaims(payload),
             claims.isLegacy || issuers.contains(claims.issuer)
         else { return nil }
         let known = VerifiedToken(claims)
-        verified.insert(known, for: token)
+        verified.insert(known, for: token, now: now)
         return known
     }
 

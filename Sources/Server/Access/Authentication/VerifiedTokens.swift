@@ -1,6 +1,7 @@
 import ByteText
 import Caching
 import Synchronization
+import Wire
 
 /// What a token with a valid signature says. Each request checks whether it has expired or is revoked.
 final class VerifiedToken: Sendable {
@@ -13,14 +14,28 @@ final class VerifiedToken: Sendable {
     }
 }
 
-/// Caches the claims of tokens with valid signatures, so that each signature is verified once.
+/// Caches the claims of tokens with valid signatures, so that the signature of a token in use is not verified again.
 final class VerifiedTokens: Sendable {
-    private let tokens: Mutex<BoundedCache<TextKey, VerifiedToken>> = Mutex(BoundedCache(bytesMax: 16 << 20))
+    private struct State {
+        var tokens: BoundedCache<TextKey, VerifiedToken> = BoundedCache(bytesMax: 16 << 20)
+        var cleanedUpAt: Timestamp?
+    }
 
-    func token(_ text: String) -> VerifiedToken? { tokens.withLock { $0.value(for: TextKey(text)) } }
+    /// Most tokens belong to pods that are gone. Kept until the cache is full, they would let memory grow for days.
+    private static let cleanUpInterval: Duration = .seconds(300)
 
-    func insert(_ token: VerifiedToken, for text: String) {
-        // The claims and the user each repeat most of the text.
-        tokens.withLock { $0.insert(token, for: TextKey(text), bytes: 3 * text.utf8.count) }
+    private let state: Mutex<State> = Mutex(State())
+
+    func token(_ text: String) -> VerifiedToken? { state.withLock { $0.tokens.value(for: TextKey(text)) } }
+
+    func insert(_ token: VerifiedToken, for text: String, now: Timestamp) {
+        state.withLock { state in
+            if state.cleanedUpAt.map({ (.zero..<Self.cleanUpInterval).contains(now - $0) }) != true {
+                state.cleanedUpAt = now
+                state.tokens.removeUnused()
+            }
+            // The claims and the user each repeat most of the text.
+            state.tokens.insert(token, for: TextKey(text), bytes: 3 * text.utf8.count)
+        }
     }
 }

@@ -73,6 +73,15 @@ public struct BoundedCache<Key: Hashable & Sendable, Value> {
         }
     }
 
+    /// Removes the entries that were not read since their insertion, or since the last call.
+    ///
+    /// - Complexity: O(*n*) in entries.
+    public mutating func removeUnused() {
+        for position in entries.indices.reversed() {
+            if entries[position].isUsed { entries[position].isUsed = false } else { remove(entries[position].key) }
+        }
+    }
+
     private mutating func evictOne() -> Value {
         while true {
             if hand >= entries.count { hand = 0 }

@@ -87,6 +87,7 @@ final class ControllerLoop: Sendable {
     ) -> ControllerLoop {
         setup.withLock { $0.own.append(informer.type) }
         return watches(informer, only: filter) { [weak self] change in
+            if change.new == nil { self?.workers.endDelay(of: change.key) }
             if needsWork(change) { return [change.key] }
             // A last reconcile drops the reads of an object whose changes no longer arrive.
             let hasLeft: Bool = change.new.map { filter?.passes($0) == false } ?? true

@@ -21,11 +21,13 @@ final class RecentReplicas: Sendable {
         let pod: CoreV1.Pod
         let traits: ReplicaTraits
         let byteCount: Int
+
+        var uid: String { pod.metadata.uid }
     }
 
     /// A binding adds the labels of the node's zone, so the pods of one owner have several sets of labels.
     private static let entriesOfOwnerMax: Int = 4
-    /// An entry holds its pod, also after the pod's deletion.
+    /// An entry holds its pod.
     static let podBytesMax: Int = 32 * 1024
 
     /// The fields in which replicas differ, and that no trait depends on.
@@ -43,10 +45,24 @@ final class RecentReplicas: Sendable {
         let entry: Entry = Entry(pod: pod, traits: ReplicaTraits(pod), byteCount: ObjectCodec.bytes(pod.tree).count)
         guard entry.byteCount <= Self.podBytesMax else { return entry.traits }
         let kept: [Entry] = known.suffix(Self.entriesOfOwnerMax - 1) + [entry]
-        // The traits are at most as large as the pod.
-        let bytes = kept.reduce(owner.utf8.count) { $0 + 2 * $1.byteCount + 1024 }
-        entries.withLock { $0.insert(kept, for: owner, bytes: bytes) }
+        entries.withLock { Self.store(kept, of: owner, in: &$0) }
         return entry.traits
+    }
+
+    /// Removes the entries that hold a deleted pod. Otherwise the pods of deleted owners would fill the cache.
+    func forget(_ pod: MetaV1.ObjectMeta) {
+        guard let owner = pod.ownerReferences.first(where: { $0.controller == true })?.uid else { return }
+        let uid: String = pod.uid
+        entries.withLock { cache in
+            guard let known = cache.peek(owner), known.contains(where: { $0.uid == uid }) else { return }
+            Self.store(known.filter { $0.uid != uid }, of: owner, in: &cache)
+        }
+    }
+
+    private static func store(_ kept: [Entry], of owner: String, in cache: inout BoundedCache<String, [Entry]>) {
+        guard !kept.isEmpty else { return cache.remove(owner) }
+        // The traits are at most as large as the pod.
+        cache.insert(kept, for: owner, bytes: kept.reduce(owner.utf8.count) { $0 + 2 * $1.byteCount + 1024 })
     }
 
     private static func haveSameTraits(_ one: CoreV1.Pod, _ other: CoreV1.Pod) -> Bool {

@@ -13,6 +13,8 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
     private let name: @Sendable (MetaV1.ObjectMeta) -> Name
     /// Returns nil for an object that counts as absent.
     private let describe: @Sendable (Kind) -> Description?
+    /// Called for a deleted object.
+    private let forget: @Sendable (MetaV1.ObjectMeta) -> Void
     /// Whether a server that does not have the resource counts as one without such objects.
     private let isOptional: Bool
     private let updates = Mutex(PendingUpdates<Name, Description>())
@@ -20,9 +22,10 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
 
     init(
         name: @escaping @Sendable (MetaV1.ObjectMeta) -> Name,
-        describe: @escaping @Sendable (Kind) -> Description?, isOptional: Bool = false
+        describe: @escaping @Sendable (Kind) -> Description?,
+        forget: @escaping @Sendable (MetaV1.ObjectMeta) -> Void = { _ in }, isOptional: Bool = false
     ) {
-        (self.name, self.describe, self.isOptional) = (name, describe, isOptional)
+        (self.name, self.describe, self.forget, self.isOptional) = (name, describe, forget, isOptional)
     }
 
     /// Whether all objects have been listed once.
@@ -63,6 +66,7 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
             let metadata = try object.metadata()
             let name = name(metadata)
             updates.withLock { $0.remove(name) }
+            forget(metadata)
             if let activity = Self.activity(about: metadata) { CrashGuard.forget(activity) }
             advance(to: object.resourceVersion)
         case .advance(let revision): advance(to: revision)

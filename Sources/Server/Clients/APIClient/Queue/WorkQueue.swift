@@ -103,6 +103,14 @@ public struct WorkQueue<Key: WorkKey>: Sendable {
         delayed.insert(Delayed(due: due, key: key))
     }
 
+    /// Adds `key` now if it is delayed. The key of a deleted object would otherwise stay in memory, possibly for years.
+    public mutating func endDelay(of key: Key) {
+        guard !dues.isEmpty, dues.removeValue(forKey: key) != nil else { return }
+        add(key)
+        guard delayed.count > 2 * dues.count else { return }
+        delayed = Heap(delayed.unordered.filter { dues[$0.key] == $0.due })
+    }
+
     /// Adds `key` after a delay that doubles with each failure since ``forget(_:)``. An attempt that a change has caused
     /// before the delay was over does not count.
     public mutating func retry(_ key: Key, now: Duration) {

@@ -59,6 +59,10 @@ public final class Workers<Key: WorkKey>: Sendable {
         change { state, now in state.queue.add(key, due: now + delay, now: now) }
     }
 
+    /// See ``WorkQueue/endDelay(of:)``.
+    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey)
+    public func endDelay(of key: Key) { change { state, _ in state.queue.endDelay(of: key) } }
+
     /// Returns whether keys were dropped since the last call, so that all must be added again.
     public func resetDropped() -> Bool {
         state.withLock { state in
