@@ -1,4 +1,4 @@
-"""The resident memory of a server."""
+"""The memory of a server."""
 import pathlib
 import re
 from typing import NamedTuple
@@ -7,17 +7,17 @@ from typing import NamedTuple
 class Memory(NamedTuple):
     """In MB. Pages of code are in neither figure, as the kernel loads and evicts them as it needs."""
 
-    #: Heap and stacks.
-    anonymous: float
-    #: The pages of the store's segments that are mapped.
+    #: The resident pages of heap and stacks.
+    heap: float
+    #: The store's mapped segments, including the pages that the kernel has evicted.
     segments: float
 
 
 def measure(pid: int) -> Memory:
-    anonymous = segments = 0
+    heap = segments = 0
     for mapping in re.split(r"\n(?=[0-9a-f]+-)", pathlib.Path(f"/proc/{pid}/smaps").read_text()):
-        kilobytes = {name: int(size) for name, size in re.findall(r"^(Rss|Anonymous): +(\d+)", mapping, re.MULTILINE)}
-        anonymous += kilobytes["Anonymous"]
-        if mapping.partition("\n")[0].endswith(".log"):
-            segments += kilobytes["Rss"]
-    return Memory(anonymous * 1024 / 1e6, segments * 1024 / 1e6)
+        kilobytes = {name: int(size) for name, size in re.findall(r"^(Size|Anonymous): +(\d+)", mapping, re.MULTILINE)}
+        heap += kilobytes["Anonymous"]
+        if mapping.partition("\n")[0].removesuffix(" (deleted)").endswith(".log"):
+            segments += kilobytes["Size"]
+    return Memory(heap * 1024 / 1e6, segments * 1024 / 1e6)

@@ -20,14 +20,16 @@ from churn import Churn  # noqa: E402
 from client import ClusterError, Endpoint  # noqa: E402
 from etcd import Etcd  # noqa: E402
 from members import Members, free_ports  # noqa: E402
-from memory import measure  # noqa: E402
+from memory import Memory, measure  # noqa: E402
 from plane import ControlPlane  # noqa: E402
 from trend import SLOPE_MAX_MB_PER_MINUTE, Sample, levels_off, slope  # noqa: E402
 
 # Fractions of the run. The member that runs the controllers is dead between the first two.
 KILL_AT = 0.1
 RESTART_AT = 0.35
-JUDGED_FROM = 0.6
+#: Where the judged part of the run begins. Caches fill the heap first. The log has its full size within minutes, but
+#: its floor and ceiling vary by a segment, which a shorter part would take for growth.
+JUDGED_FROM = {"heap": 0.6, "segments": 0.0}
 #: Events and history are kept for this fraction of the run, so that both reach their full size early.
 RETENTION = 1 / 30
 ROUND_SECONDS = 2.5
@@ -47,7 +49,7 @@ class Soak:
         self.planes: list[ControlPlane] = []
         self.etcd: Etcd | None = None
         self.dead: ControlPlane | None = None
-        self.samples: dict[ControlPlane, list[Sample]] = {}
+        self.samples: dict[ControlPlane, list[tuple[float, Memory]]] = {}
         self.summary = ""
 
     def start(self) -> None:
@@ -127,26 +129,31 @@ class Soak:
         for plane in self.running:
             if plane.process.poll() is not None:
                 raise ClusterError(f"{self.store} {plane.folder.name} exited with status {plane.process.returncode}")
-            self.samples[plane].append(Sample(minute, sum(measure(plane.process.pid))))
+            self.samples[plane].append((minute, measure(plane.process.pid)))
         if says_progress:
-            sizes = ["  dead" if plane is self.dead else f"{self.samples[plane][-1].resident_mb:6.1f}"
+            sizes = ["  dead" if plane is self.dead else f"{self.samples[plane][-1][1].heap:6.1f}"
                      for plane in self.planes]
-            print(f"minute {minute:4.1f}  {self.store:8} {' '.join(sizes)} MB", file=sys.stderr, flush=True)
+            print(f"minute {minute:4.1f}  {self.store:8} {' '.join(sizes)} MB of heap", file=sys.stderr, flush=True)
 
     def report(self) -> bool:
-        """Prints a row for each member, and returns whether the memory of all has levelled off."""
+        """Prints two rows for each member, and returns whether the memory of all has levelled off.
+
+        The segments swing by more than a slow leak adds to the heap, so each is judged alone."""
         verdicts = []
-        for plane, samples in self.samples.items():
-            judged = [sample for sample in samples if sample.minute >= JUDGED_FROM * self.minutes]
-            if len(judged) < 2:
-                raise ClusterError("the run was too short to measure a slope: raise --minutes")
-            verdicts.append(levels_off(judged))
+        for plane, measured in self.samples.items():
+            rows = [("minute", *Memory._fields), *((minute, *memory) for minute, memory in measured)]
+            (plane.folder / "memory.csv").write_text("".join(",".join(map(str, row)) + "\n" for row in rows))
             descriptors = len(os.listdir(f"/proc/{plane.process.pid}/fd"))
-            segments = measure(plane.process.pid).segments
-            print(f"{self.store:8} {plane.folder.name:6} {samples[0].resident_mb:8.1f} {judged[0].resident_mb:12.1f} "
-                  f"{judged[-1].resident_mb:8.1f} {max(sample.resident_mb for sample in samples):8.1f} "
-                  f"{slope(judged):+10.3f} {segments:8.1f} {descriptors:11}  "
-                  f"{'level' if verdicts[-1] else 'GROWS'}")
+            for index, part in enumerate(Memory._fields):
+                samples = [Sample(minute, memory[index]) for minute, memory in measured]
+                judged = [sample for sample in samples if sample.minute >= JUDGED_FROM[part] * self.minutes]
+                if len(judged) < 2:
+                    raise ClusterError("the run was too short to measure a slope: raise --minutes")
+                verdicts.append(levels_off(judged))
+                print(f"{self.store:8} {plane.folder.name:6} {descriptors:11} {part:8} {judged[0].minute:11.0f} "
+                      f"{judged[0].megabytes:8.1f} {judged[-1].megabytes:8.1f} "
+                      f"{max(sample.megabytes for sample in samples):8.1f} {slope(judged):+10.3f}  "
+                      f"{'level' if verdicts[-1] else 'GROWS'}")
         return all(verdicts)
 
 
@@ -174,10 +181,9 @@ def main() -> int:
         for run in runs:
             run.result()
         print(*(soak.summary for soak in soaks), sep="\n")
-        judged = f"minute {JUDGED_FROM * options.minutes:.3g}"
-        print("Resident memory in MB: heap, stacks and the mapped segments of the store, without code.")
-        print(f"The slope is from {judged} on, and its limit is {SLOPE_MAX_MB_PER_MINUTE}.")
-        print(f"store    member    start {judged:>12}      end     peak  MB/minute segments descriptors")
+        print("Memory in MB: the resident heap and stacks, and the mapped segments of the store.")
+        print(f"The limit of the slope is {SLOPE_MAX_MB_PER_MINUTE} MB per minute.")
+        print("store    member descriptors memory   from minute    first     last     peak      slope")
         is_level = all([soak.report() for soak in soaks])
     except ClusterError as error:
         print(error, file=sys.stderr)

@@ -9,12 +9,12 @@ OUTLIERS = 0.05
 
 class Sample(NamedTuple):
     minute: float
-    resident_mb: float
+    megabytes: float
 
 
 def band(samples: list[Sample], rate: float) -> tuple[float, float]:
     """The floor and the ceiling of the memory, after subtracting growth of `rate` MB per minute."""
-    sizes = sorted(sample.resident_mb - rate * sample.minute for sample in samples)
+    sizes = sorted(sample.megabytes - rate * sample.minute for sample in samples)
     ignored = int(len(sizes) * OUTLIERS)
     return sizes[ignored], sizes[-1 - ignored]
 
