@@ -255,6 +255,26 @@ def test_lists_changed_files_by_our_directory(trees):
     assert ("directories", "removed", "pkg/gone") in trees.unexplained()
 
 
+def test_lists_each_file_once_also_if_no_directory_follows_it(trees):
+    for name in ("job/job.go", "nap/nap.go"):
+        write(trees.new / "pkg/controller" / name, "")
+    assert trees.report()["changed_files"] == {
+        "Sources": {"pkg/controller/nap/nap.go": "added"},
+        "Sources/Server/Controllers/Job": {"pkg/controller/job/job.go": "added"},
+    }
+
+
+def test_comments_define_no_flags(trees):
+    lines = ['// fs.Int("a", 0, "")', '/* one\nfs.Int("b", 0, "") */', 'f("https://x/*", \'"\'); fs.Int("c", 0, "*/")']
+    append(trees.new / SERVER_FLAGS, "\n".join(lines))
+    assert trees.unexplained() == {("flags", "missing", "--c")}
+
+
+def test_warns_of_swapped_trees(trees):
+    replace(trees.old / CORE / "zz_generated.prerelease-lifecycle.go", "1, 36", "1, 37")
+    assert "NEW (v1.36) is older than OLD (v1.37)" in trees.run().stderr
+
+
 def test_the_api_alone_names_what_is_not_compared(trees):
     trees.new /= API
     report = trees.report()

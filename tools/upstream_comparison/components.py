@@ -31,6 +31,13 @@ FLAG = re.compile(
     r"|\b(?:fs|\w*[fF]lags)\.(?:Bool|Duration|Float|Int|String|Uint)\w*\()"
     r'\s*(?:(?:fmt\.Sprintf\()?"([^"]+)"|([\w.]+))'
 )
+#: Matches a literal as group 1, or a comment.
+LITERAL_OR_COMMENT = re.compile(r"""("(?:[^"\\\n]|\\.)*"|`[^`]*`|'(?:[^'\\\n]|\\.)+')|//.*|/\*(?s:.*?)\*/""")
+
+
+def code(path: pathlib.Path, what: str) -> str:
+    """Returns a Go file without its comments."""
+    return LITERAL_OR_COMMENT.sub(r"\1", read(path, what))
 
 
 def go_files(path: pathlib.Path) -> list[pathlib.Path]:
@@ -47,7 +54,7 @@ def go_files(path: pathlib.Path) -> list[pathlib.Path]:
 def gates_in(path: pathlib.Path, entry: str) -> Entries:
     """Returns the last state of each gate. `entry` matches a name and its states, in YAML or in Go."""
     result = {}
-    for name, states in re.findall(entry, read(path, "gates")):
+    for name, states in re.findall(entry, (code if path.suffix == ".go" else read)(path, "gates")):
         last = re.split(r"(?m)^\s*[-{]", states.lower())[-1]
         settings = dict(re.findall(r"(\w+): (?:featuregate\.)?(\w+)", last))
         if not {"prerelease", "default"} <= settings.keys():
@@ -76,7 +83,7 @@ def filters(root: pathlib.Path) -> Entries:
     """Returns the scheduler plugins with a method `Filter`, by their name in the package `names`, or else by type."""
     result = {}
     for directory in {file.parent for file in go_files(root / FILTERS)}:
-        text = "".join(read(file, "filters") for file in go_files(directory) if file.parent == directory)
+        text = "".join(code(file, "filters") for file in go_files(directory) if file.parent == directory)
         names = dict(re.findall(r"(\w+)\s*= names\.(\w+)", text))
         for plugin in re.findall(r"(?m)^func \(\w* ?\*?(\w+)\) Filter\(", text):
             constant = re.search(rf"\b{plugin}\) Name\(\) string \{{\s*return (\w+)", text)
@@ -88,7 +95,7 @@ def flags(root: pathlib.Path) -> Entries:
     """Returns the flags of all three components. A name that is not a constant is returned as `FILE:EXPRESSION`."""
     result: Entries = {}
     for source in FLAG_SOURCES:
-        texts = {file: read(file, "flags") for file in go_files(root / source)}
+        texts = {file: code(file, "flags") for file in go_files(root / source)}
         # Examples and helper programs have flags of their own.
         texts = {file: text for file, text in texts.items() if not re.search(r"(?m)^package main$", text)}
         constants = dict(re.findall(r'(\w*[fF]lag\w*)\s*= "([\w-]+)"', "".join(texts.values())))

@@ -83,6 +83,21 @@ def changed_files(old: Tree, new: Tree, path: str) -> dict[str, str]:
     }
 
 
+def changes_by_directory(old: Tree, new: Tree, directories: dict[str, list[str]]) -> dict[str, dict[str, str]]:
+    """A changed file belongs to the directories that name the longest path to it."""
+    paths = {path for each in directories.values() for path in each}
+    if not (old.is_full and new.is_full):
+        paths = {path for path in paths if pathlib.PurePath(path).is_relative_to(API)}
+    changes: dict[str, tuple[str, str]] = {}
+    for path in sorted(paths, key=len):
+        changes |= {name: (path, change) for name, change in changed_files(old, new, path).items()}
+    result = {
+        directory: {name: change for name, (path, change) in sorted(changes.items()) if path in own}
+        for directory, own in directories.items()
+    }
+    return {directory: files for directory, files in result.items() if files}
+
+
 def compare(checkout: pathlib.Path, old: Tree, new: Tree) -> Report:
     directories: dict[str, list[str]] = load(checkout / DIRECTORIES)
     if not directories:
@@ -109,22 +124,15 @@ def compare(checkout: pathlib.Path, old: Tree, new: Tree) -> Report:
                 differences.append(Difference(section, name, change, our, previous, their, reason))
     differences += [Difference(section, name, "stale") for section, name, _ in reasons if is_compared(section, name)]
 
-    are_full = old.is_full and new.is_full
-    files: dict[str, dict[str, str]] = {}
-    for directory, paths in directories.items():
-        for path in paths:
-            if (are_full or pathlib.PurePath(path).is_relative_to(API)) and (changes := changed_files(old, new, path)):
-                files.setdefault(directory, {}).update(changes)
-
     not_compared = [section for section in SECTIONS if section not in after]
     if not new.is_full:
         not_compared.append(f"the API packages {', '.join(OTHER_PACKAGES)}")
-    if not are_full:
+    if not (old.is_full and new.is_full):
         not_compared.append(f"files outside {API}")
     return Report(
         compared={section: len(after[section]) for section in SECTIONS if section in after},
         not_compared=not_compared,
         unexplained=[difference for difference in differences if difference.reason is None],
         explained=[difference for difference in differences if difference.reason is not None],
-        changed_files=files,
+        changed_files=changes_by_directory(old, new, directories),
     )
