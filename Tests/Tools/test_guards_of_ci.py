@@ -84,6 +84,8 @@ def test_the_longest_files_start_first(tmp_path):
         count = 3 if name == "test_a.py" else 1
         (tmp_path / name).write_text("".join(f"def test_{number}(): pass\n" for number in range(count)))
     words = ["-p", "order", "-v", "-n", "1", "--dist", "loadfile", "--no-loadscope-reorder"]
+    # Otherwise pytest makes its shared directory private again, which locks out the servers of other tests.
+    words.append(f"--basetemp={tmp_path}/inner")
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "Tests/EndToEnd")}
     lines = run(sys.executable, "-m", "pytest", *words, cwd=tmp_path, env=environment).stdout.splitlines()
     passed = [line.split()[-1].partition("::")[0] for line in lines if "PASSED" in line]
