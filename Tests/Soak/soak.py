@@ -138,21 +138,23 @@ class Soak:
     def report(self) -> bool:
         """Prints two rows for each member, and returns whether the memory of all has levelled off.
 
-        The segments swing by more than a slow leak adds to the heap, so each is judged alone."""
+        The segments swing by more than a slow leak adds to the heap, so each has its own slope."""
         verdicts = []
         for plane, measured in self.samples.items():
             rows = [("minute", *Memory._fields), *((minute, *memory) for minute, memory in measured)]
             (plane.folder / "memory.csv").write_text("".join(",".join(map(str, row)) + "\n" for row in rows))
             descriptors = len(os.listdir(f"/proc/{plane.process.pid}/fd"))
-            for index, part in enumerate(Memory._fields):
-                samples = [Sample(minute, memory[index]) for minute, memory in measured]
-                judged = [sample for sample in samples if sample.minute >= JUDGED_FROM[part] * self.minutes]
-                if len(judged) < 2:
-                    raise ClusterError("the run was too short to measure a slope: raise --minutes")
-                verdicts.append(levels_off(judged))
+            samples = {part: [Sample(minute, getattr(memory, part)) for minute, memory in measured]
+                       for part in JUDGED_FROM}
+            parts = {part: [sample for sample in samples[part] if sample.minute >= fraction * self.minutes]
+                     for part, fraction in JUDGED_FROM.items()}
+            if any(len(judged) < 2 for judged in parts.values()):
+                raise ClusterError("the run was too short to measure a slope: raise --minutes")
+            verdicts.append(levels_off(*parts.values()))
+            for part, judged in parts.items():
                 print(f"{self.store:8} {plane.folder.name:6} {descriptors:11} {part:8} {judged[0].minute:11.0f} "
                       f"{judged[0].megabytes:8.1f} {judged[-1].megabytes:8.1f} "
-                      f"{max(sample.megabytes for sample in samples):8.1f} {slope(judged):+10.3f}  "
+                      f"{max(sample.megabytes for sample in samples[part]):8.1f} {slope(judged):+10.3f}  "
                       f"{'level' if verdicts[-1] else 'GROWS'}")
         return all(verdicts)
 
@@ -182,7 +184,7 @@ def main() -> int:
             run.result()
         print(*(soak.summary for soak in soaks), sep="\n")
         print("Memory in MB: the resident heap and stacks, and the mapped segments of the store.")
-        print(f"The limit of the slope is {SLOPE_MAX_MB_PER_MINUTE} MB per minute.")
+        print(f"Together, the two may rise by {SLOPE_MAX_MB_PER_MINUTE} MB per minute.")
         print("store    member descriptors memory   from minute    first     last     peak      slope")
         is_level = all([soak.report() for soak in soaks])
     except ClusterError as error:

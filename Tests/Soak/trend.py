@@ -35,5 +35,6 @@ def slope(samples: list[Sample]) -> float:
     return high
 
 
-def levels_off(samples: list[Sample]) -> bool:
-    return slope(samples) <= SLOPE_MAX_MB_PER_MINUTE
+def levels_off(*parts: list[Sample]) -> bool:
+    """The parts of a process's memory share the limit, and one that shrinks does not excuse another."""
+    return sum(max(0, slope(samples)) for samples in parts) <= SLOPE_MAX_MB_PER_MINUTE

@@ -64,3 +64,8 @@ def test_the_soak_test_tells_growth_from_swings(growth: float, is_level: bool) -
 
 def test_the_soak_test_detects_a_leak_that_grows_in_steps() -> None:
     assert not levels_off([Sample(step / 2, 50 + 2 * (step // 30)) for step in range(96)])
+
+
+@pytest.mark.parametrize(("rates", "is_level"), [((0.02, 0.02), True), ((0.04, 0.04), False), ((0.1, -0.3), False)])
+def test_heap_and_segments_share_one_limit(rates: tuple[float, float], is_level: bool) -> None:
+    assert levels_off(*([Sample(step, 50 + rate * step) for step in range(96)] for rate in rates)) == is_level
