@@ -72,7 +72,7 @@ let standalone: [LinkerSetting] = [
 let packages: [String: String] = [
     "ArgumentParser": "swift-argument-parser", "DequeModule": "swift-collections", "HeapModule": "swift-collections",
     "Logging": "swift-log", "NIOConcurrencyHelpers": "swift-nio", "NIOCore": "swift-nio", "NIOEmbedded": "swift-nio",
-    "NIOPosix": "swift-nio", "SystemPackage": "swift-system",
+    "NIOPosix": "swift-nio",
 ]
 
 /// - Parameter names: Of modules, separated by white space.
@@ -156,10 +156,10 @@ targets += group(
         cModule("CSchema", uses: "CProtobufC", [.headerSearchPath("Generated")]),
         systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
         module("ByteText"),
-        module("Encodings", uses: "ByteText"),
-        module("Wire", uses: "ByteText CSchema CYAML Encodings"),
+        module("Encodings"),
+        module("Wire", uses: "CSchema CYAML Encodings"),
         module("KubernetesViews", uses: "Wire", unoptimized),
-        module("Kubernetes", uses: "ByteText KubernetesViews Wire"),
+        module("Kubernetes", uses: "KubernetesViews Wire"),
         module("APIErrors", uses: "Encodings Kubernetes Wire"),
     ])
 
@@ -193,25 +193,25 @@ targets += group(
         cModule("CNoCommit", headers: "."),
         cModule("CNotices"),
         cModule("CPortability", uses: "COpenSSL", headers: "."),
-        module("BuildInfo", uses: "ByteText CNoCommit", [.enableExperimentalFeature("Extern")]),
+        module("BuildInfo", uses: "CNoCommit", [.enableExperimentalFeature("Extern")]),
         module("Caching", uses: "Wire"),
-        module("Monitoring", uses: "ByteText"),
-        module("PKI", uses: "ByteText COpenSSL CSodium Encodings"),
-        module("RegularExpressions", uses: "ByteText Wire"),
-        module("CEL", uses: "ByteText Encodings RegularExpressions Wire"),
+        module("Monitoring"),
+        module("PKI", uses: "COpenSSL CSodium Encodings"),
+        module("RegularExpressions", uses: "Wire"),
+        module("CEL", uses: "Encodings RegularExpressions Wire"),
         module("SPDY"),
-        module("Crashes", uses: "ByteText Encodings", onCallersExecutor + faultInjection),
+        module("Crashes", uses: "Encodings", onCallersExecutor + faultInjection),
         module("Threads", onCallersExecutor),
         module("Timeouts", onCallersExecutor),
         module(
             "Transport",
             uses: """
-                ByteText CFastGzip CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix
+                CFastGzip CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix
                 PKI Threads
                 """,
             lifetimes),
-        module("GRPC", uses: "ByteText Encodings Transport"),
-        module("Posix", uses: "ByteText Crashes CSignalStacks Logging Wire", onCallersExecutor),
+        module("GRPC", uses: "Encodings Transport"),
+        module("Posix", uses: "Crashes CSignalStacks Logging Wire", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -223,12 +223,12 @@ targets += group(
         module(
             "APIClient",
             uses: """
-                APIErrors ByteText Caching Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring
+                APIErrors Caching Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring
                 Timeouts Wire
                 """),
         module(
-            "KubeClient", uses: "APIClient APIErrors ArgumentParser ByteText Encodings Posix Timeouts Transport Wire"),
-        module("Manifests", uses: "APIClient ByteText Encodings GRPC Kubernetes Posix Transport Wire"),
+            "KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Posix Timeouts Transport Wire"),
+        module("Manifests", uses: "APIClient Encodings GRPC Kubernetes Posix Transport Wire"),
     ])
 
 // MARK: Access
@@ -236,23 +236,23 @@ targets += group(
 targets += group(
     "Sources/Server/Access",
     [
-        module("Authentication", uses: "APIErrors ByteText Caching Encodings Kubernetes Wire", onCallersExecutor),
+        module("Authentication", uses: "APIErrors Caching Encodings Kubernetes Wire", onCallersExecutor),
         module(
             "Authorization",
-            uses: "APIErrors Authentication ByteText Encodings Kubernetes Monitoring Threads Wire", onCallersExecutor),
-        module("Audit", uses: "APIErrors Authentication Authorization ByteText Monitoring Wire", onCallersExecutor),
+            uses: "APIErrors Authentication Encodings Kubernetes Monitoring Threads Wire", onCallersExecutor),
+        module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire", onCallersExecutor),
         module("AuditBackends", uses: "Audit KubeClient Posix Timeouts Transport Wire", onCallersExecutor),
         module(
             "AuthorizationWebhooks",
             uses:
                 """
-                APIErrors Authentication Authorization ByteText Caching CEL KubeClient Kubernetes Monitoring PKI
+                APIErrors Authentication Authorization Caching CEL KubeClient Kubernetes Monitoring PKI
                 Timeouts Transport Wire
                 """
         ),
-        module("FlowControl", uses: "ByteText Monitoring", onCallersExecutor),
+        module("FlowControl", uses: "Monitoring", onCallersExecutor),
         module(
-            "OpenIDConnect", uses: "APIErrors Authentication ByteText CEL Encodings Logging PKI Timeouts Transport Wire"
+            "OpenIDConnect", uses: "APIErrors Authentication CEL Encodings Logging PKI Timeouts Transport Wire"
         ),
     ])
 
@@ -261,11 +261,11 @@ targets += group(
 targets += group(
     "Sources/Server/Storage",
     [
-        module("Etcd", uses: "ByteText GRPC Kubernetes PKI Transport Wire"),
-        module("EtcdStorage", uses: "ByteText Etcd Kubernetes Store StoreCore Timeouts Wire"),
-        module("Joining", uses: "ByteText Encodings PKI"),
-        module("KeyManagement", uses: "ByteText Encodings GRPC Monitoring PKI Transport"),
-        module("Peers", uses: "ByteText DequeModule Joining NIOCore NIOPosix PKI Transport"),
+        module("Etcd", uses: "GRPC Kubernetes PKI Transport Wire"),
+        module("EtcdStorage", uses: "Etcd Kubernetes Store StoreCore Timeouts Wire"),
+        module("Joining", uses: "Encodings PKI"),
+        module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Transport"),
+        module("Peers", uses: "DequeModule Joining NIOCore NIOPosix PKI Transport"),
     ])
 
 // MARK: Objects
@@ -274,13 +274,13 @@ targets += group(
     "Sources/Server/Objects",
     [
         module("Discovery", uses: "BuildInfo Encodings Kubernetes PKI Wire"),
-        module("PodSecurity", uses: "APIErrors ByteText Kubernetes Wire"),
+        module("PodSecurity", uses: "APIErrors Kubernetes Wire"),
         module("Tables", uses: "APIErrors Kubernetes Wire"),
-        module("Validation", uses: "APIErrors ByteText Caching CEL Kubernetes RegularExpressions Wire"),
+        module("Validation", uses: "APIErrors Caching CEL Kubernetes RegularExpressions Wire"),
         module(
             "Registry",
             uses: """
-                APIErrors Authentication Authorization ByteText Caching CEL Discovery Encodings Kubernetes Monitoring
+                APIErrors Authentication Authorization Caching CEL Discovery Encodings Kubernetes Monitoring
                 PKI PodSecurity Store StoreCore Tables Threads Timeouts Validation Wire
                 """, onCallersExecutor),
         module("Webhooks", uses: "KubeClient Registry Timeouts Transport"),
@@ -298,20 +298,20 @@ targets += group(
         module(
             "API",
             uses: """
-                APIErrors Audit Authentication Authorization ByteText CEL Crashes DequeModule Discovery Encodings FlowControl
+                APIErrors Audit Authentication Authorization CEL Crashes DequeModule Discovery Encodings FlowControl
                 Kubernetes Monitoring OpenAPI Registry SPDY StoreCore Tables Threads Timeouts Validation WebSockets Wire
                 """, onCallersExecutor),
         module(
             "Bulk",
             uses: """
-                API APIErrors Authorization ByteText DequeModule GRPC Kubernetes Registry StoreCore
+                API APIErrors Authorization DequeModule GRPC Kubernetes Registry StoreCore
                 Threads Transport Wire
                 """),
-        module("Forwarding", uses: "API ByteText GRPC Timeouts Transport"),
+        module("Forwarding", uses: "API GRPC Timeouts Transport"),
         module(
             "HTTPAdapter",
             uses: """
-                API APIClient APIErrors Authentication Authorization Bulk ByteText Encodings GRPC Kubernetes PKI
+                API APIClient APIErrors Authentication Authorization Bulk Encodings GRPC Kubernetes PKI
                 Registry Transport Wire
                 """, onCallersExecutor),
         module("InProcess", uses: "API APIClient APIErrors Authentication Logging Registry StoreCore Timeouts Wire"),
@@ -322,18 +322,18 @@ targets += group(
 targets += group(
     "Sources/Server/Scheduling",
     [
-        module("SchedulerEngine", uses: "ByteText Caching Crashes CSchedulerABI"),
+        module("SchedulerEngine", uses: "Caching Crashes CSchedulerABI"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
-        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
+        module("StrategyHost", uses: "Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
         module(
             "Scheduler",
             uses: """
-                APIClient APIErrors ByteText Caching CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI
+                APIClient APIErrors Caching CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI
                 Posix SchedulerEngine StrategyHost Threads Timeouts Transport Wire
                 """),
         module(
             "Moves",
-            uses: "APIClient APIErrors ByteText Kubernetes Logging Posix Scheduler SchedulerEngine Timeouts Wire"),
+            uses: "APIClient APIErrors Kubernetes Logging Posix Scheduler SchedulerEngine Timeouts Wire"),
     ])
 
 // MARK: Controllers, simulated nodes and the whole control plane
@@ -344,21 +344,21 @@ targets += group(
         module(
             "Controllers",
             uses: """
-                APIClient APIErrors Authentication ByteText Caching CEL Encodings Kubernetes Logging Monitoring PKI Wire
+                APIClient APIErrors Authentication Caching CEL Encodings Kubernetes Logging Monitoring PKI Wire
                 """),
         module(
             "Backups",
             uses: """
-                ByteText CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire
+                CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire
                 """,
             onCallersExecutor),
-        module("Doctor", uses: "ByteText KubeClient PKI Transport Wire"),
+        module("Doctor", uses: "KubeClient PKI Transport Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
             uses: """
                 API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks Backups
-                BuildInfo BuiltInObjects ByteText CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding
+                BuildInfo BuiltInObjects CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding
                 HTTPAdapter InProcess Joining KeyManagement KubeClient Kubernetes Logging Monitoring Moves OpenIDConnect
                 Peers PKI Posix Registry Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport
                 Validation Webhooks Wire
@@ -375,7 +375,7 @@ targets += group(
         module(
             "Console",
             uses: """
-                APIClient APIErrors Authorization ByteText CConsolePage Encodings KubeClient Kubernetes PKI Scheduler
+                APIClient APIErrors Authorization CConsolePage Encodings KubeClient Kubernetes PKI Scheduler
                 Threads Transport WebSockets Wire
                 """),
     ])
@@ -388,19 +388,19 @@ targets += group(
         module(
             "OfflineValidation",
             uses: """
-                APIClient APIErrors Authentication Authorization BuiltInObjects ByteText CEL Controllers Encodings
+                APIClient APIErrors Authentication Authorization BuiltInObjects CEL Controllers Encodings
                 Kubernetes Manifests PKI PodSecurity Posix Registry Store StoreCore Validation Wire
                 """),
         module(
             "Repositories",
             uses: """
-                APIErrors ByteText CSandbox Encodings KubeClient Manifests OfflineValidation PKI Posix SystemPackage
+                APIErrors CSandbox Encodings KubeClient Manifests OfflineValidation PKI Posix
                 Timeouts Transport Wire
                 """),
         module(
             "WireProgram",
             uses: """
-                APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects ByteText Controllers Encodings GRPC
+                APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC
                 KubeClient Kubernetes Manifests OfflineValidation Posix Repositories Timeouts Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
@@ -411,12 +411,25 @@ targets += directory(
         "martlet",
         uses: """
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
-            AuthorizationWebhooks Backups BuildInfo ByteText CNotices Console Controllers ControlPlane
+            AuthorizationWebhooks Backups BuildInfo CNotices Console Controllers ControlPlane
             CStrategyTemplates Discovery Doctor Encodings Etcd Forwarding Joining KubeClient Kubernetes Logging
             Manifests Monitoring Moves NodesProgram OfflineValidation OpenIDConnect PKI PodSecurity Posix Registry Scheduler
             SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks Wire
             WireProgram
             """, onCallersExecutor, linker: standalone))
+
+// MARK: Text
+
+// These modules import ByteText in every file, so that `==` and `count` of a string mean the same everywhere. The store
+// and the strategies get no text from outside, and the views only pass it on.
+let withoutText: [String] = [
+    "Sources/Store/", "Sources/SchedulerPlugins/", "Sources/Wire/ByteText", "Sources/Wire/KubernetesViews",
+]
+for target in targets where target.swiftSettings != nil {
+    guard let path = target.path, !withoutText.contains(where: path.hasPrefix) else { continue }
+    target.dependencies.append(.target(name: "ByteText"))
+    target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-import-module", "-Xfrontend", "ByteText"]))
+}
 
 // MARK: Test support and benchmarks
 
@@ -651,7 +664,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-system.git", exact: "1.8.1"),
         // SwiftNIO uses it, and allows any version.
         .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
     ],

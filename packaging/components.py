@@ -75,7 +75,6 @@ PACKAGES = [
           CNIOWindows NIOConcurrencyHelpers NIOCore NIOPosix _NIOBase64 _NIODataStructures""", (
         Bundled("uSHET", "MIT", "Copyright (c) 2014 Thomas Nixon, Jonathan Heathcote"),
     )),
-    Entry("swift-system", SWIFT_LICENSE, "CSystem SystemPackage"),
 ]
 ENTRIES = LIBRARIES + PACKAGES + TOOLCHAIN + SUPPORT
 

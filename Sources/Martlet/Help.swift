@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 
 /// Decides what a request for help prints.
 ///

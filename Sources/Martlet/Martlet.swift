@@ -1,7 +1,6 @@
 import ArgumentParser
 import BuildInfo
 import Backups
-import ByteText
 import ControlPlane
 import Glibc
 import KubeClient

@@ -1,4 +1,3 @@
-import ByteText
 import CConsolePage
 import FoundationEssentials
 

@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 
 /// What the page asks of the console in the query of a request to the cluster. The cluster does not see these parameters.

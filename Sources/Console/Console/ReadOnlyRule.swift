@@ -1,5 +1,4 @@
 import Authorization
-import ByteText
 import Encodings
 
 /// What `--read-only` lets through: requests that change nothing and open no connection into a pod.

@@ -1,6 +1,5 @@
 import APIClient
 import ArgumentParser
-import ByteText
 import ControlPlane
 
 /// The flags that kube-controller-manager and kube-scheduler have in common.

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 
 /// The flags of a parsed command with their values, for /flagz and for the settings that members compare.
 ///

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Authentication
-import ByteText
 import ControlPlane
 import Forwarding
 import PKI

@@ -1,5 +1,3 @@
-import ByteText
-
 /// kubectl asks for JSON with `-o json`, and Martlet's commands with `--json`. Both work for all of them.
 enum JSONSpelling {
     /// Returns the words with `--json`; nil if they do not have kubectl's spelling.

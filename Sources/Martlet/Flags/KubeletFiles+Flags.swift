@@ -1,4 +1,3 @@
-import ByteText
 import ControlPlane
 import PKI
 

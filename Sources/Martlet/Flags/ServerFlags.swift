@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 import Kubernetes
 
 /// The flags of every command that runs a control plane.

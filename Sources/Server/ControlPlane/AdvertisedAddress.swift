@@ -1,4 +1,3 @@
-import ByteText
 import Wire
 
 /// Selects the address at which clients on other machines reach a server.

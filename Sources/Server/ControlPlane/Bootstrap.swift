@@ -3,7 +3,6 @@ import APIClient
 import APIErrors
 import Authentication
 import BuiltInObjects
-import ByteText
 import Controllers
 import InProcess
 import Joining

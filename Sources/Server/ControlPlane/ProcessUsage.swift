@@ -1,5 +1,4 @@
 import API
-import ByteText
 import Glibc
 import Posix
 

@@ -1,5 +1,3 @@
-import ByteText
-
 /// One result of a check.
 package struct Finding: Equatable, Sendable {
     package enum Status: String, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Numbers as parts of sentences.
 package enum Phrase {
     package static func count(_ count: some BinaryInteger, _ noun: String) -> String {

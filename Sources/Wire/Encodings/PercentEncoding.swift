@@ -1,5 +1,3 @@
-import ByteText
-
 /// Text in which `%XX` stands for a byte (RFC 3986).
 public enum PercentEncoding {
     private static let percent = UInt8(ascii: "%")

@@ -1,5 +1,3 @@
-import ByteText
-
 extension ApiextensionsV1.WebhookClientConfig {
     /// Whether `caBundle` is set, but has no certificate.
     public var hasUnreadableCertificates: Bool {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// What a pod means for the removal of its node, according to cluster-autoscaler, Karpenter and the descheduler.
 public enum NodeTenancy: Sendable {
     case daemonSet

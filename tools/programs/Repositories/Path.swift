@@ -1,6 +1,5 @@
 import Glibc
 import Posix
-import SystemPackage
 import Wire
 
 /// A path that is absolute and has no `.` or `..`. Paths are equal if their bytes are.
@@ -82,12 +81,13 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
 
     /// An absolute path replaces this one.
     func appending(_ text: String) -> Path {
-        // No file has a NUL in its name, and `FilePath` must not get one.
+        // No file has a NUL in its name, and a system call would end the path there.
         let valid: String = text.replacing("\0", with: "\u{fffd}")
-        let names: [String] = (valid.hasPrefix("/") ? [] : components) + valid.split(separator: "/").map(String.init)
-        guard names.contains(".") || names.contains("..") else { return Path(components: names) }
-        let normal: FilePath = FilePath(description).pushing(FilePath(valid)).lexicallyNormalized()
-        return Path(components: normal.components.map(\.string))
+        var names: [String] = valid.hasPrefix("/") ? [] : components
+        for name in valid.split(separator: "/").map(String.init) where name != "." {
+            if name == ".." { _ = names.popLast() } else { names.append(name) }
+        }
+        return Path(components: names)
     }
 
     /// Whether `other` is this path or below it.

@@ -1,4 +1,3 @@
-import ByteText
 import Glibc
 
 /// A relative path in the settings, in which `*`, `?` and `[a-z]` match in a name, and `**` any directories.

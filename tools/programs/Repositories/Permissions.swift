@@ -1,5 +1,3 @@
-import ByteText
-
 /// What a repository may make Martlet, helm and kustomize do.
 package struct Permissions: Sendable {
     package var network = false

@@ -1,4 +1,3 @@
-import ByteText
 import FoundationEssentials
 import Manifests
 import OfflineValidation

@@ -1,6 +1,5 @@
 import ArgumentParser
 import BuildInfo
-import ByteText
 import KubeClient
 import Manifests
 import Posix

@@ -1,4 +1,3 @@
-import ByteText
 import Glibc
 import Posix
 

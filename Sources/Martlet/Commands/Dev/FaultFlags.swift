@@ -1,6 +1,5 @@
 import API
 import ArgumentParser
-import ByteText
 import ControlPlane
 import Glibc
 import Logging

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 import WireProgram
 
 /// The manifests that `martlet dev` applies before it runs a command.

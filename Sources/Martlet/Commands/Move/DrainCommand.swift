@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 import Kubernetes
 import Moves
 import Scheduler

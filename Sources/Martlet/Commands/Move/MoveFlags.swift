@@ -1,7 +1,6 @@
 import APIClient
 import APIErrors
 import ArgumentParser
-import ByteText
 import ControlPlane
 import Glibc
 import KubeClient

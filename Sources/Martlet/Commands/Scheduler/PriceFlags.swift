@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 import Scheduler
 
 /// The flags that give nodes their prices.

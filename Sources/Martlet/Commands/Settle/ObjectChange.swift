@@ -1,5 +1,4 @@
 import APIClient
-import ByteText
 import ControlPlane
 import Glibc
 import Kubernetes

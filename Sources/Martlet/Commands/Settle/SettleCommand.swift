@@ -1,6 +1,5 @@
 import APIErrors
 import ArgumentParser
-import ByteText
 import ControlPlane
 import KubeClient
 import Posix

@@ -1,6 +1,5 @@
 import APIClient
 import APIErrors
-import ByteText
 import Controllers
 import Encodings
 import KubeClient

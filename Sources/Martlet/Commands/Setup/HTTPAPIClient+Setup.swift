@@ -1,6 +1,5 @@
 import APIClient
 import APIErrors
-import ByteText
 import KubeClient
 import Kubernetes
 import Timeouts

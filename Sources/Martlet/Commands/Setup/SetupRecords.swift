@@ -1,4 +1,3 @@
-import ByteText
 import Posix
 
 /// What earlier runs of `martlet setup` have recorded, one file for each fact.

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 import ControlPlane
 import Controllers
 import Glibc

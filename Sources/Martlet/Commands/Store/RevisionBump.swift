@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteText
 import ControlPlane
 
 /// The flag of the commands that begin a new history.

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Backups
-import ByteText
 import ControlPlane
 import Glibc
 import Joining

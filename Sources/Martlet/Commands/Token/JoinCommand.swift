@@ -1,4 +1,3 @@
-import ByteText
 import ControlPlane
 import Encodings
 import KubeClient

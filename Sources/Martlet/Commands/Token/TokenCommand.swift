@@ -2,7 +2,6 @@ import APIClient
 import APIErrors
 import ArgumentParser
 import Authentication
-import ByteText
 import ControlPlane
 import KubeClient
 import Kubernetes

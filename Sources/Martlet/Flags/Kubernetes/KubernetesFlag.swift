@@ -1,5 +1,3 @@
-import ByteText
-
 /// A flag of one of Kubernetes' components, and what Martlet does with it.
 struct KubernetesFlag: Sendable {
     enum Component: Character, CaseIterable {

@@ -1,6 +1,5 @@
 public import Audit
 import Authentication
-import ByteText
 public import Registry
 
 /// The API server without sockets.

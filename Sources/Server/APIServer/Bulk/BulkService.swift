@@ -1,6 +1,5 @@
 public import API
 import APIErrors
-import ByteText
 public import GRPC
 import Registry
 import Transport

@@ -1,5 +1,4 @@
 public import API
-import ByteText
 public import Transport
 
 /// Sends requests on to kubelets, pods and aggregated API servers over HTTP/1.1.

@@ -1,6 +1,5 @@
 import Authentication
 public import Authorization
-import ByteText
 
 /// The audit.k8s.io/v1 Policy: how much of which requests is logged.
 public struct AuditPolicy: Sendable {

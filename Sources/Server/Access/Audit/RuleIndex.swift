@@ -1,5 +1,4 @@
 import Authorization
-import ByteText
 
 /// The rules of an audit policy that can match each resource and verb, in the policy's order.
 struct RuleIndex: Sendable {

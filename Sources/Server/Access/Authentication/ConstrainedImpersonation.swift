@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 
 /// Impersonation for certain requests only. The caller must have the verb `impersonate-on:MODE:VERB` for what it requests,
 /// and `impersonate:MODE` for the user.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The credentials of a request.
 public struct Credentials: Sendable {
     /// The subject of a client certificate that was verified against the CA for clients.

@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 
 /// Proxies that name the users of requests in header fields. They prove who they are with a certificate of a CA of their

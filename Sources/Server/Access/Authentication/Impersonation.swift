@@ -1,5 +1,4 @@
 public import APIErrors
-import ByteText
 import Encodings
 
 /// The user that a request impersonates with its `Impersonate-` headers.

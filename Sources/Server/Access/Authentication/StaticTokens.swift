@@ -1,5 +1,3 @@
-import ByteText
-
 /// The bearer tokens of `--token-auth-file`.
 ///
 /// The file has a line `token,user,uid,"group1,group2"` for each token. The groups are optional. A quote within quotes

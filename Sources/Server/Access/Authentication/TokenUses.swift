@@ -1,5 +1,3 @@
-import ByteText
-
 /// The uses of long-lived service account tokens that are still to be recorded.
 public struct TokenUses: Sendable {
     public struct Use: Hashable, Sendable {

@@ -1,4 +1,3 @@
-import ByteText
 import Caching
 import Synchronization
 import Wire

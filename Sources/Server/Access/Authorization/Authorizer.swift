@@ -1,6 +1,5 @@
 public import APIErrors
 import Authentication
-import ByteText
 public import Monitoring
 public import Threads
 

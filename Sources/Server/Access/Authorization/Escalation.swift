@@ -1,6 +1,5 @@
 public import APIErrors
 public import Authentication
-import ByteText
 public import Kubernetes
 
 /// Checks writes of roles and bindings: a user may grant only rights that the user has.

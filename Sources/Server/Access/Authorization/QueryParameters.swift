@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 
 /// The parameters of a request's query, percent-decoded and in their original order.

@@ -1,6 +1,5 @@
 import APIErrors
 public import Authentication
-import ByteText
 
 /// An authorizer's decision.
 public struct Verdict: Hashable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A rule prepared for matching, so that a request joins and splits no strings.
 struct RuleMatcher: Sendable {
     private let verbs: [String]?

@@ -1,4 +1,3 @@
-import ByteText
 public import Monitoring
 
 /// Kubernetes' metrics of authorization webhooks.

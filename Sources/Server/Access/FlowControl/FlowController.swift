@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// Divides the server's time among clients, so that none can keep the others from it.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The way of the requests that match a flow schema.
 final class Route: Sendable {
     let schema: FlowSchema

@@ -1,4 +1,3 @@
-import ByteText
 import Timeouts
 public import Transport
 

@@ -1,4 +1,3 @@
-import ByteText
 internal import CZlib
 import Glibc
 import Posix

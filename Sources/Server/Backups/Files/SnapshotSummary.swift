@@ -1,4 +1,3 @@
-import ByteText
 import Registry
 import Store
 import StoreCore

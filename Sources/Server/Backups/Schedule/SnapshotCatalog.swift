@@ -1,5 +1,3 @@
-import ByteText
-
 /// The scheduled snapshots that a member has taken. Decides when the next is due and which have expired. Pure.
 ///
 /// Only files in the catalog are ever deleted. Their order does not depend on the clock.

@@ -1,4 +1,3 @@
-import ByteText
 import Registry
 
 /// What has become of one object.

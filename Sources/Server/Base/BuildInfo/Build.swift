@@ -1,5 +1,3 @@
-import ByteText
-
 /// Defined by CCommit, or by CNoCommit in a product without it.
 @_extern(c, "martlet_commit")
 private func linkedCommit() -> UnsafePointer<CChar>

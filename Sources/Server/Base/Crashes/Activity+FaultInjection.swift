@@ -1,5 +1,3 @@
-import ByteText
-
 #if FAULT_INJECTION
     import Glibc
 

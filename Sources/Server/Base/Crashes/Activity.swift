@@ -1,5 +1,3 @@
-import ByteText
-
 /// What a task or thread is working on. If the process traps, the signal handler records it as the cause.
 package struct Activity: Hashable, Sendable {
     /// Such as `job-controller`.

@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 
 /// The recent crashes of a server, and what its components have to skip because of them. Has no file or clock.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The part of a ``CrashHistory`` about strategies' libraries, by their SHA-256.
 ///
 /// A library in the process can damage any memory, so every unclean exit counts against it. After two within ten

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The client's request that a task is working on. Has no query, header or body, which may contain secrets.
 package struct RequestActivity: Equatable, Sendable {
     let verb: String

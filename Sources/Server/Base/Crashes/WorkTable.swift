@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// The work in progress, in memory that outlives the process. No handler runs at SIGKILL, so the next process reads it.

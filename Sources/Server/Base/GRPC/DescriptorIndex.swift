@@ -1,5 +1,3 @@
-import ByteText
-
 /// The files that describe services, by their names and by the names of what they define.
 struct DescriptorIndex: Sendable {
     private(set) var services: [String] = []

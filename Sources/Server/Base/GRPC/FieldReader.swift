@@ -1,5 +1,3 @@
-import ByteText
-
 /// Reads the fields of a protobuf message in their order. For messages that are read once, without a schema.
 public struct FieldReader: Sendable {
     public enum Value: Equatable, Sendable {

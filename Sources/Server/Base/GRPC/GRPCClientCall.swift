@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 import Synchronization
 public import Transport

@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 public import Transport
 

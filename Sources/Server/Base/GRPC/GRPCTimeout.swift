@@ -1,5 +1,3 @@
-import ByteText
-
 /// The value of `grpc-timeout`: up to eight digits and a unit, such as `250m` for milliseconds.
 enum GRPCTimeout {
     private static let digitsMax = 8

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The upper bounds of a histogram's buckets, ascending.
 public struct Buckets: Sendable {
     /// The bounds as they are printed, in seconds.

@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// An X.509 certificate.

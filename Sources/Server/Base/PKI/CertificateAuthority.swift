@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// A CA's certificate and key. Issues certificates.

@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// A certificate signing request (PKCS #10).

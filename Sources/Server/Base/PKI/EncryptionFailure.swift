@@ -1,5 +1,3 @@
-import ByteText
-
 /// Why a value cannot be encrypted at the moment. It must not be stored as it is.
 public struct EncryptionFailure: Error, Equatable, CustomStringConvertible {
     public let description: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Returns the string members of a JSON object by name. Other values become "", and only their brackets are
 /// checked. Returns nil if `bytes` is not an object, a name occurs twice, or a string contains an escape. The
 /// headers of tokens need no escapes, and different parsers could interpret them differently.

@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 
 /// Signed tokens (RFC 7519 in the compact form of RFC 7515), as used by service accounts.

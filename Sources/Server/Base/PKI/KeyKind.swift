@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// The kinds of keys that Kubernetes' components can use.

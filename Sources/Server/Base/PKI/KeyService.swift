@@ -1,5 +1,3 @@
-import ByteText
-
 /// Encrypts and decrypts values with data keys that a key management service protects: a provider `kms`.
 ///
 /// The methods that are not asynchronous may wait for the service, if they meet a data key for the first time.

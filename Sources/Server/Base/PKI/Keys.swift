@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 import Encodings
 import Synchronization

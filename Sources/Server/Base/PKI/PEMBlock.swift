@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// One `-----BEGIN ...-----` block of a PEM text.

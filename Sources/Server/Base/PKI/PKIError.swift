@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// Errors of keys and certificates.

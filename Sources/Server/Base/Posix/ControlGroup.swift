@@ -1,5 +1,3 @@
-import ByteText
-
 /// The kernel's control groups, which limit the processes of a service or a container.
 package enum ControlGroup {
     private static let root = "/sys/fs/cgroup"

@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 package import Wire
 

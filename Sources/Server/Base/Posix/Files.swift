@@ -1,4 +1,3 @@
-import ByteText
 import Glibc
 
 /// An error of a system call on a file.

@@ -1,4 +1,3 @@
-import ByteText
 import Glibc
 
 /// The process that has started this one and waits for it, such as a shell.

@@ -1,4 +1,3 @@
-import ByteText
 import Glibc
 
 /// The file system at `/proc`.

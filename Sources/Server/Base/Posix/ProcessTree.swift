@@ -1,4 +1,3 @@
-import ByteText
 import Glibc
 
 /// A process with those that it has started, and those that these have started.

@@ -1,5 +1,3 @@
-import ByteText
-
 extension String {
     /// The text as one line that a terminal or a CI system only displays.
     ///

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A node of the syntax tree of a regular expression.
 indirect enum RegexNode {
     case empty

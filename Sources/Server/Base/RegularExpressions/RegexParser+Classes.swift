@@ -1,5 +1,3 @@
-import ByteText
-
 extension RegexParser {
     /// `[a-z[:digit:]\d]`.
     mutating func bracketed() throws(RegularExpressionError) -> ScalarSet {

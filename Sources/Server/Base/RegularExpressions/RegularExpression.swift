@@ -1,5 +1,3 @@
-import ByteText
-
 /// A regular expression in RE2's syntax, as in Go's `regexp`.
 ///
 /// Matching takes time proportional to the text and the expression, for all inputs. Swift's own `Regex` uses

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Finds the name that was meant.
 package enum Spelling {
     /// Longer words are no names, and would be slow to compare.

@@ -2,7 +2,6 @@ import API
 import APIErrors
 import Authorization
 import Backups
-import ByteText
 import Joining
 import Peers
 import Posix

@@ -1,4 +1,3 @@
-import ByteText
 import KubeClient
 import PKI
 import Posix

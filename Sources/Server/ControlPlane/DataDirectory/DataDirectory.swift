@@ -1,4 +1,3 @@
-import ByteText
 import Joining
 import Logging
 import Posix

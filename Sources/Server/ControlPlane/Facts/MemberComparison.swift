@@ -1,5 +1,4 @@
 import BuildInfo
-import ByteText
 import Registry
 
 /// A member, and what it has published.

@@ -1,5 +1,4 @@
 import BuildInfo
-import ByteText
 import FoundationEssentials
 
 /// What a member publishes about itself, as JSON. Other versions read it, so a new property must be optional.

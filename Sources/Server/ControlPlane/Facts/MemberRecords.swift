@@ -1,4 +1,3 @@
-import ByteText
 import EtcdStorage
 import Store
 import StoreCore

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The flags that all members of a cluster need alike, such as `--encryption-provider-config`.
 enum SharedFlags {
     /// Flags that say something about one member only. All take a value.

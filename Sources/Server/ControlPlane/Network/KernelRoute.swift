@@ -1,4 +1,3 @@
-import ByteText
 import Logging
 import Posix
 import Wire

@@ -1,5 +1,4 @@
 import BuiltInObjects
-import ByteText
 import Controllers
 import Kubernetes
 import Logging

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 
 /// Texts in log lines. None has a character that ends a line or that a terminal acts on.
 enum LogText {

@@ -1,5 +1,4 @@
 import APIClient
-import ByteText
 import Logging
 import PKI
 import Posix

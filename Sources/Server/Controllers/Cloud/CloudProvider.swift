@@ -1,4 +1,3 @@
-import ByteText
 public import Kubernetes
 
 /// What a cloud does for a cluster. ``LoadBalancerController``, ``CloudNodeController``,

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Completion indexes of a Job, in the format of its status: `1,3-5,7`.
 struct CompletionIndexes: Hashable, Sendable {
     /// In ascending order, with gaps between them.

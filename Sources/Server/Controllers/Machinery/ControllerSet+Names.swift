@@ -1,5 +1,3 @@
-import ByteText
-
 /// Controllers by their name in Kubernetes.
 private struct NamedControllers: Sendable {
     let name: String

@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     private static let day: Int64 = 86_400
     private static let expiration: String = "martlet_certificate_expiration_timestamp_seconds"

@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     private static let stalledSecondsMin: Int64 = 60
     /// Deleting a large namespace can take some minutes.

@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     /// The keys that stored objects need. Empty if no resource is encrypted.
     var encryptionFindings: [Finding] {

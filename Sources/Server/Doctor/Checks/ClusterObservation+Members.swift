@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     /// Requests that a member has rejected or failed.
     var accessFindings: [Finding] {

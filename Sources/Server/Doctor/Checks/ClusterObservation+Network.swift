@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     /// Empty if no range overlaps the other one or a member's network, and the settings for nodes fit the flags.
     var networkFindings: [Finding] {

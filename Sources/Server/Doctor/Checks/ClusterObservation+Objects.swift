@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     /// Empty if all objects can be read.
     var unreadableFindings: [Finding] {

@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     /// Peers whose messages a member rejects.
     var peerFindings: [Finding] {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The stored objects of one resource.
 package struct ResourceSize: Equatable, Sendable {
     /// As kubectl takes it: `deployments.apps`.

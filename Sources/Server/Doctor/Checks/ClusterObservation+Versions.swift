@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     var versionFindings: [Finding] {
         let older = "an older build that reports no version"

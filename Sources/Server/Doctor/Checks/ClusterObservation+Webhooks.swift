@@ -1,5 +1,3 @@
-import ByteText
-
 extension ClusterObservation {
     static let webhookFailures: String = "martlet_webhook_consecutive_failures"
 

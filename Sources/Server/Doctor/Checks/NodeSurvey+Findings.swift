@@ -1,4 +1,3 @@
-import ByteText
 import Wire
 
 extension NodeSurvey {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Everything that the checks know about a cluster.
 struct ClusterObservation: Sendable {
     /// Seconds since 1970.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The gauges and counters of a page in Prometheus' text format.
 package struct MetricsPage: Sendable {
     struct Sample: Sendable {

@@ -1,4 +1,3 @@
-import ByteText
 import Wire
 
 /// What real nodes report about their pod network, and the objects that may not work on them.

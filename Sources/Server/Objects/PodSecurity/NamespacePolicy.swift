@@ -1,5 +1,3 @@
-import ByteText
-
 /// The standards of a namespace, from its labels.
 public struct NamespacePolicy: Hashable, Sendable {
     /// Pods that violate this standard are refused.

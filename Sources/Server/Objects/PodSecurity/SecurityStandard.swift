@@ -1,4 +1,3 @@
-import ByteText
 internal import Kubernetes
 
 /// A level of the Pod Security Standards, from the least to the most strict.

@@ -1,5 +1,4 @@
 internal import APIErrors
-import ByteText
 
 /// Why a pod fails a check.
 public struct Violation: Hashable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Generates names as Kubernetes does: a prefix and five characters.
 package enum GeneratedName {
     /// Has no vowels and no easily confused characters, so that suffixes contain no words.

@@ -1,4 +1,3 @@
-import ByteText
 import Kubernetes
 
 /// The ports that services can have on all nodes.

@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// The bytes that administrators may add to a full store, in order to stop whatever fills it.

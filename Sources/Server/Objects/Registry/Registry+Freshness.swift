@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 import StoreCore
 
 // In a cluster with several members, this one may be behind. A read without a resourceVersion returns the newest state

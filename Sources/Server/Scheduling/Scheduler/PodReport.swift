@@ -1,4 +1,3 @@
-import ByteText
 import SchedulerEngine
 
 /// What the scheduler writes to the status of a pod without a node.

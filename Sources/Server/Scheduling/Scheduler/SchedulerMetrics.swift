@@ -1,4 +1,3 @@
-import ByteText
 public import Monitoring
 import SchedulerEngine
 import StrategyHost

@@ -1,4 +1,3 @@
-import ByteText
 import SchedulerEngine
 
 /// Pods that found no node at their last attempt, or have scheduling gates, by the plugins that are the reason.

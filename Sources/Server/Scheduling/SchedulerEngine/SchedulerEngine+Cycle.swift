@@ -1,4 +1,3 @@
-import ByteText
 import Crashes
 
 /// A decision to bind a pod to a node.

@@ -1,8 +1,6 @@
 // Extenders are servers that filter and score nodes. The engine stops at a pod that they manage, and continues with their
 // advice. So they see one pod after another, as they do with kube-scheduler.
 
-import ByteText
-
 /// A pod about which extenders have to be asked.
 public struct Consultation: Equatable, Sendable {
     public var pod: PodName

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The nodes that have improved, until no pod of the backlog is left that may use them.
 ///
 /// They are offered to a few pods at a time, so a pod that ends wakes one that waits, however many there are. The number

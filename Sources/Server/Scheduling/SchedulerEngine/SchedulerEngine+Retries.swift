@@ -1,7 +1,5 @@
 // Which unschedulable pods are retried after a change: those that may fit now, and those that may preempt others.
 
-import ByteText
-
 extension SchedulerEngine {
     /// Retries the pods for which an improved node may help. Retries all pods if the strategy has changed, because the
     /// previous one may have excluded nodes.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Decides which pod is scheduled next, and which node is best for it.
 ///
 /// Receives updates of nodes and pods, and makes one decision at a time. Has no API client, socket, thread or

@@ -1,4 +1,3 @@
-import ByteText
 import Crashes
 internal import CSchedulerABI
 public import SchedulerEngine

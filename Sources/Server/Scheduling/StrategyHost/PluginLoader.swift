@@ -1,4 +1,3 @@
-import ByteText
 import Crashes
 internal import Glibc
 public import SchedulerEngine

@@ -1,4 +1,3 @@
-import ByteText
 import Etcd
 import FoundationEssentials
 public import Store

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The side of a join that admits a new member. Messages are its input, actions its output. ``JoiningMember``
 /// describes the exchange.
 public struct AdmittingMember: ~Copyable {

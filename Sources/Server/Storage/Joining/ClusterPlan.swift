@@ -1,5 +1,3 @@
-import ByteText
-
 /// How a member starts or joins its cluster, from the flags of `martlet serve`.
 public struct ClusterPlan: Equatable, Sendable {
     public enum Start: Equatable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The initial members of a new cluster, in the format of `--initial-cluster`:
 /// `n1=https://10.0.0.1:6480,n2=https://10.0.0.2:6480,n3=https://10.0.0.3:6480`.
 ///

@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 internal import PKI
 

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A new member's description of itself.
 public struct JoinRequest: Equatable, Sendable {
     public var name: String

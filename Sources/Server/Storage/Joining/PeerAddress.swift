@@ -1,5 +1,3 @@
-import ByteText
-
 /// Where a member listens for other members: `10.0.0.1:6480`, `[::1]:6480`, `n1.example:6480`.
 public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     /// A DNS name or an IP address, without brackets.

@@ -1,4 +1,3 @@
-import ByteText
 import PKI
 
 /// A data key as the plugin has encrypted it. Every value that is encrypted with the key has this beside it.

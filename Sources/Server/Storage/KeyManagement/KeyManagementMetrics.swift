@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 import Monitoring
 import PKI

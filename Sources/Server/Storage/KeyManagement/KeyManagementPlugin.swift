@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 public import PKI
 import Synchronization

@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 
 /// The methods of `v2.KeyManagementService`, which a plugin serves.

@@ -1,4 +1,3 @@
-import ByteText
 import PKI
 
 /// What the plugin's answers say about it, and the data key for new values. Has no connection and no clock.

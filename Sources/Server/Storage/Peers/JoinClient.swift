@@ -1,4 +1,3 @@
-import ByteText
 public import Joining
 import NIOCore
 import NIOPosix

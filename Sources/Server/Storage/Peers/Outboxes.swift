@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// Frames queued for each member. Any thread adds frames; the network's thread removes them.

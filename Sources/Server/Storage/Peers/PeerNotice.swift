@@ -1,4 +1,3 @@
-import ByteText
 public import Transport
 
 /// An event on a connection, for operators. Its text is one sentence.

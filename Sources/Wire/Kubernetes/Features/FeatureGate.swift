@@ -1,5 +1,3 @@
-import ByteText
-
 /// A feature gate of Kubernetes.
 public struct FeatureGate: Sendable {
     public enum Stage: String, Sendable { case alpha, beta, stable, deprecated }

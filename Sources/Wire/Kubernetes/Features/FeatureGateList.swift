@@ -1,5 +1,3 @@
-import ByteText
-
 /// The syntax of `--feature-gates`.
 ///
 /// - Source: staging/src/k8s.io/component-base/featuregate/feature_gate.go, including the messages.

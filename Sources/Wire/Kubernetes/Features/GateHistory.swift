@@ -1,5 +1,3 @@
-import ByteText
-
 /// The stages of a feature gate in the versions for which manifests can be validated.
 package struct GateHistory: Sendable {
     package enum Stage: String, Sendable { case alpha, betaOff, beta, stable, locked }

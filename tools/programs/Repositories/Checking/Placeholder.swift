@@ -1,5 +1,3 @@
-import ByteText
-
 /// A part of a string that another tool replaces before the object reaches a cluster.
 package struct Placeholder {
     package let range: Range<Int>

@@ -1,4 +1,3 @@
-import ByteText
 import Manifests
 import OfflineValidation
 import Posix

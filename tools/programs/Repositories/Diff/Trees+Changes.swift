@@ -1,4 +1,3 @@
-import ByteText
 import Posix
 
 extension Trees {

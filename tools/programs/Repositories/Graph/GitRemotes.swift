@@ -1,5 +1,3 @@
-import ByteText
-
 /// The remotes and the branch of a checkout, from git's own files.
 struct GitRemotes {
     /// The owner and the name of each remote.

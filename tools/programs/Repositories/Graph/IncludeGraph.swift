@@ -1,4 +1,3 @@
-import ByteText
 import Manifests
 
 /// What includes what in a repository.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// An entry of `charts` in the settings.
 struct ChartSetting: Sendable {
     /// The directory that the patterns are relative to.

@@ -1,4 +1,3 @@
-import ByteText
 internal import CSandbox
 import Glibc
 import Posix

@@ -1,4 +1,3 @@
-import ByteText
 import Manifests
 
 /// Finds fields in a Helm template by their keys and indentation, since a template is not YAML.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// What helm or kustomize has printed when it failed, and what that says about the cause.
 struct ToolMessage: Error {
     enum Cause: Equatable {

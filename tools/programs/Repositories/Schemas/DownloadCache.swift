@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 import FoundationEssentials
 import Glibc

@@ -1,4 +1,3 @@
-import ByteText
 import Manifests
 
 /// Divides files and directories into units.

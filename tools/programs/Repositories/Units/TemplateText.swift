@@ -1,4 +1,3 @@
-import ByteText
 import Wire
 
 /// Tells a template from a YAML file with a mistake.

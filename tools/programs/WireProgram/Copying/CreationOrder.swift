@@ -1,4 +1,3 @@
-import ByteText
 import Manifests
 
 /// Objects are created in this order.

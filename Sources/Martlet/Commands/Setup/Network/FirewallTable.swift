@@ -1,5 +1,3 @@
-import ByteText
-
 /// One table of iptables, as `iptables-save` prints it. Changes are lines for `iptables-restore --noflush`.
 struct FirewallTable: Sendable {
     struct Rule: Sendable {

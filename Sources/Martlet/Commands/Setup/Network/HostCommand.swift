@@ -1,4 +1,3 @@
-import ByteText
 import Posix
 
 /// A call of one of the machine's network tools.

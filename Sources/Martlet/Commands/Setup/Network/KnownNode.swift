@@ -1,4 +1,3 @@
-import ByteText
 import Controllers
 import Kubernetes
 import Wire

@@ -1,7 +1,6 @@
 import APIErrors
 import Authentication
 import Authorization
-import ByteText
 import Registry
 
 /// An authenticated call of the bulk service. Its memory and its threads are its user's, as those of HTTP requests are.

@@ -1,6 +1,5 @@
 import APIErrors
 import Authentication
-import ByteText
 import Registry
 import Synchronization
 

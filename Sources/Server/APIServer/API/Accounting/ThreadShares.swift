@@ -1,4 +1,3 @@
-import ByteText
 import DequeModule
 import Registry
 import Synchronization

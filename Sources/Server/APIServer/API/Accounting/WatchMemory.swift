@@ -1,6 +1,5 @@
 import APIErrors
 import Authentication
-import ByteText
 import Registry
 
 /// Limits the memory of each user's watches.

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 import Kubernetes
 
 extension CoreV1.Pod {

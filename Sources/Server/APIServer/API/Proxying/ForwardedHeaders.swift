@@ -1,5 +1,4 @@
 import Authentication
-import ByteText
 import Encodings
 import Registry
 

@@ -1,4 +1,3 @@
-import ByteText
 import Registry
 
 /// Rewrites the links of a page that arrives in parts, so that a browser follows them through this server.

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 
 /// The name in a path of `proxy`: `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`.
 struct ProxiedName: Equatable {

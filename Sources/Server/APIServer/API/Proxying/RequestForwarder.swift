@@ -1,5 +1,3 @@
-import ByteText
-
 /// Sends requests on to kubelets, pods and other API servers. This module has no sockets; the module Forwarding
 /// implements it.
 public protocol RequestForwarder: Sendable {

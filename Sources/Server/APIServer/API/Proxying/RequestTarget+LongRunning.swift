@@ -1,5 +1,4 @@
 import Authorization
-import ByteText
 import Registry
 
 extension RequestTarget {

@@ -1,6 +1,5 @@
 public import APIErrors
 public import Authentication
-import ByteText
 import Registry
 
 /// A request without sockets, HTTP version or streams.

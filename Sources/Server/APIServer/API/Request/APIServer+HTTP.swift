@@ -1,7 +1,6 @@
 import APIErrors
 import Authentication
 import Authorization
-import ByteText
 import Crashes
 import Kubernetes
 import Registry

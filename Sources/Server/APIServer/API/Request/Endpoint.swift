@@ -1,6 +1,5 @@
 import APIErrors
 import Authorization
-import ByteText
 import Kubernetes
 import Registry
 import Wire

@@ -1,6 +1,5 @@
 import Authentication
 import Authorization
-import ByteText
 import FlowControl
 public import Monitoring
 import Registry

@@ -1,5 +1,4 @@
 public import Authentication
-import ByteText
 import Registry
 import Wire
 

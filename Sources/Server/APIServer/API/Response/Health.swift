@@ -1,6 +1,5 @@
 import APIErrors
 import Authorization
-import ByteText
 import Monitoring
 import Registry
 import Synchronization

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 import WebSockets
 
 /// The server's part of a WebSocket's opening (RFC 6455, 4.2).

@@ -1,4 +1,3 @@
-import ByteText
 import Registry
 
 /// The header field `Sec-WebSocket-Protocol`. Browsers can't set `Authorization`, so they send their token as one of the

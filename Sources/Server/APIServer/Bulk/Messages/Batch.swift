@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 
 struct Batch: Sendable {

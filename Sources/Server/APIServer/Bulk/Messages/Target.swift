@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 
 // The messages of proto/martlet/bulk/v1/bulk.proto, whose comments describe the fields. They are read and written by

@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 
 /// How far a client has followed each of its selected resources. Its text is the `resource_version` of the responses.

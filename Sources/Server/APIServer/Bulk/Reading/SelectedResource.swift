@@ -1,7 +1,6 @@
 import API
 import APIErrors
 import Authorization
-import ByteText
 import GRPC
 import Registry
 

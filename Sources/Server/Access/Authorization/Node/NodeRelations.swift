@@ -1,4 +1,3 @@
-import ByteText
 public import Kubernetes
 
 /// The relations between nodes and stored objects that the node authorizer needs.

@@ -1,4 +1,3 @@
-import ByteText
 public import Kubernetes
 
 /// An object in a pod's namespace that the pod's node may read.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Requests that share the queues of a priority level with others as one.
 struct Flow: Equatable, Sendable {
     let schema: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Which requests belong to a priority level, and how they are divided into flows.
 ///
 /// - Source: k8s.io/apiserver/pkg/util/flowcontrol/rule.go.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// What is known of a request when it arrives: flow schemas look at it, and pages for operators show it.
 public final class RequestDigest: Sendable {
     public let user: String

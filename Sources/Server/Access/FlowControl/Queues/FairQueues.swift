@@ -1,5 +1,3 @@
-import ByteText
-
 /// The requests of a priority level: which are executed, and which wait for whom. Has no clock, lock or task.
 ///
 /// While there are free seats, requests take them. Otherwise they wait in queues. Each flow has a hand of queues, and

@@ -1,4 +1,3 @@
-import ByteText
 public import Monitoring
 
 extension FlowController {

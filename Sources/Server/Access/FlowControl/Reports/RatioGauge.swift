@@ -1,4 +1,3 @@
-import ByteText
 import Monitoring
 
 /// For how long a number was how high, as a part of its limit.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The settings of a priority level.
 public struct PriorityLevel: Equatable, Sendable {
     public struct Queuing: Equatable, Sendable {

@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// The name of a resource with its group.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// An expression of an admission policy or webhook, compiled once.
 public struct AdmissionExpression: Sendable {
     /// The use of the value, which determines its required type and what the expression can refer to.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Estimates the cost of an expression before it runs, as cel-go and Kubernetes do.
 ///
 /// Whether a definition is valid depends on the estimate. So it is the same one, also where it looks arbitrary.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The estimated cost of a call without its arguments, and the size of its result.
 ///
 /// - Source: apiserver/pkg/cel/library/cost.go; cel-go's checker/cost.go, ext/lists.go and ext/sets.go.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// An expression that selects devices for a claim, compiled once.
 ///
 /// - Source: dynamic-resource-allocation/cel/compile.go.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A function or operator of expressions.
 ///
 /// The checker uses its signatures. The implementation inspects the values, because the types of arguments may be

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A token of an expression's source.
 struct Token {
     enum Kind: Equatable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Macros: calls that the parser expands.
 enum Macros {
     /// Returns a call, or the comprehension that it expands to.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Parses a CEL expression.
 struct Parser {
     /// Maximum length of an expression in Unicode scalars, as in cel-go.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The type of an expression.
 public indirect enum CELType: Hashable, Sendable {
     /// Checked at run time.

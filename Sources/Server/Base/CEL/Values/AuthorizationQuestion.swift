@@ -1,5 +1,3 @@
-import ByteText
-
 /// A question about the rights of a user, which an expression builds step by step:
 /// `authorizer.group('apps').resource('deployments').check('create')`.
 public struct AuthorizationQuestion: Sendable {

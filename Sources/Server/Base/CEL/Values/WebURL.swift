@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 
 /// A URL, parsed as in Go's package `net/url`.

@@ -1,4 +1,3 @@
-import ByteText
 import Glibc
 import NIOCore
 import NIOPosix

@@ -1,4 +1,3 @@
-import ByteText
 import NIOCore
 
 /// A connection to a server that uses HTTP/2. Used on its event loop only.

@@ -1,5 +1,3 @@
-import ByteText
-
 extension HTTPClientError {
     /// The message of Go's HTTP client for the same error, because operators know these messages and search for them.
     ///

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A server's address, and the client's credentials and limits.
 public struct HTTPClientConfiguration: Sendable {
     public var host: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A request's body that arrives while it is sent, or the client's side of a new protocol.
 public struct HTTPClientUpload: Sendable {
     /// How the server recognizes the end.

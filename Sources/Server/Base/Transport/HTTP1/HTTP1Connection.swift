@@ -1,4 +1,3 @@
-import ByteText
 import NIOCore
 
 /// HTTP/1.1 on one connection: one request at a time, with responses in order.

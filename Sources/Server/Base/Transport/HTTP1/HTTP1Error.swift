@@ -1,5 +1,3 @@
-import ByteText
-
 /// Why an HTTP/1.1 message is refused. The connection ends after it.
 enum HTTP1Error: Error, Equatable {
     /// 400. The text is sent to the client.

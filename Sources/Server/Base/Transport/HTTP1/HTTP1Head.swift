@@ -1,5 +1,3 @@
-import ByteText
-
 /// The length of a message's body, from its head (RFC 9112, section 6).
 enum BodyFraming: Equatable {
     case none

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The method of a request.
 public enum HTTPMethod: Sendable, Hashable {
     case get, head, post, put, patch, delete, options, connect, trace

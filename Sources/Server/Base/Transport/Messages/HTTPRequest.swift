@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// One request as received, before decoding.

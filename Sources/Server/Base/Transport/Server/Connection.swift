@@ -1,4 +1,3 @@
-import ByteText
 import NIOCore
 
 /// One client's connection: socket, TLS, and the negotiated version of HTTP.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Address, certificates and limits of a server.
 public struct ServerConfiguration: Sendable {
     /// An IP address or a name.

@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// An event on a server's connections, for operators. Its text is one sentence.

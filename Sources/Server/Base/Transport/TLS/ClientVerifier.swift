@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// Verifies client certificates against the trusted CAs. Owns an `X509_STORE *`.

@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// Errors of certificates, keys and TLS connections.

@@ -1,4 +1,3 @@
-import ByteText
 internal import COpenSSL
 
 /// The versions of TLS and the cipher suites that a server agrees to. By default these are TLS 1.2 with OpenSSL's

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The Lease of a leader election, and its timing. The defaults are those of Kubernetes' components.
 public struct LeaseSettings: Equatable, Sendable {
     public var namespace: String = "kube-system"

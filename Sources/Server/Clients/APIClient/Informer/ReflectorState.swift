@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 /// State machine that updates a copy of a resource: it lists, then watches from the list's revision, and lists again
 /// when the watch cannot continue. Uses no client and no clock.
 public struct ReflectorState: Sendable {

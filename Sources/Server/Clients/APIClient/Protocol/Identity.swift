@@ -1,5 +1,3 @@
-import ByteText
-
 /// The identity of a part of the process in its API requests.
 public struct Identity: Hashable, Sendable {
     public let user: String

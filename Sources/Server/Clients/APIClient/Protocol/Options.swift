@@ -1,5 +1,3 @@
-import ByteText
-
 /// Selects the objects of a list or a watch. Empty selects all.
 public struct Selection: Hashable, Sendable {
     /// `app=web,tier in (front,back)`

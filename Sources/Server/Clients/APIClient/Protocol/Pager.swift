@@ -1,5 +1,4 @@
 public import APIErrors
-import ByteText
 
 /// Reads a list in pages, as client-go's pager does.
 public struct Pager<Item: Sendable>: Sendable {

@@ -1,5 +1,4 @@
 public import APIErrors
-import ByteText
 import Timeouts
 
 extension RESTClient {

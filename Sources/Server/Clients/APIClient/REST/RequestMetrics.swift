@@ -1,4 +1,3 @@
-import ByteText
 public import Monitoring
 
 /// The requests of this process to API servers, as client-go reports them.

@@ -1,4 +1,3 @@
-import ByteText
 import Transport
 
 /// What a client presents to a server at one time.

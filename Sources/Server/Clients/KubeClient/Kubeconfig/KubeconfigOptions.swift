@@ -1,5 +1,4 @@
 public import ArgumentParser
-import ByteText
 
 /// The flags with which every command selects a cluster.
 public struct KubeconfigOptions: ParsableArguments, Sendable {

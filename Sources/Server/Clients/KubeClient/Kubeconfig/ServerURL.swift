@@ -1,5 +1,3 @@
-import ByteText
-
 /// The parts of a URL such as `https://127.0.0.1:6443/prefix`.
 public struct ServerURL: Hashable, Sendable {
     public let isSecure: Bool

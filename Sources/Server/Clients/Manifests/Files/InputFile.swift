@@ -1,4 +1,3 @@
-import ByteText
 import Posix
 
 /// A file that may have objects.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Reads the regular files of a tar archive in the V7, ustar, pax or GNU format, in one pass. Writes nothing to disk.
 final class TarArchive {
     static let blockBytes: Int = 512

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 import Wire
 
 /// What an object needs of a quota that has refused it.

@@ -1,4 +1,3 @@
-import ByteText
 internal import Kubernetes
 
 /// Which capabilities containers may add, and must drop.

@@ -1,4 +1,3 @@
-import ByteText
 internal import Kubernetes
 
 /// What a pod may share with its node.

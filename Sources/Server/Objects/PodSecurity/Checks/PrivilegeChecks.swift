@@ -1,4 +1,3 @@
-import ByteText
 internal import Kubernetes
 
 /// How far containers may leave their isolation.

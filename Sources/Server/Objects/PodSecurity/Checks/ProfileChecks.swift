@@ -1,5 +1,4 @@
 internal import APIErrors
-import ByteText
 internal import Kubernetes
 
 /// Which AppArmor and seccomp profiles pods may choose.

@@ -1,5 +1,4 @@
 import Authentication
-import ByteText
 
 /// Whom a shared resource is charged to.
 package struct UserAccount: Sendable {

@@ -1,4 +1,3 @@
-import ByteText
 import Synchronization
 
 /// Hands out a shared resource as a ``UserLedger`` decides. A user waits only for what its own tenant holds.

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 import Kubernetes
 public import PodSecurity
 public import Validation

@@ -1,4 +1,3 @@
-import ByteText
 import Monitoring
 
 /// The remote APIs of a catalog, and what is known about their contents.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The format of a response: its encoding, and the representation of objects that the client requests.
 public struct ResponseFormat: Sendable, Hashable {
     public enum Encoding: Sendable, Hashable {

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 import Synchronization
 
 /// Warnings about a request that is accepted; they become Warning headers of the response.

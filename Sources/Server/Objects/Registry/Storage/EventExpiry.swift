@@ -1,4 +1,3 @@
-import ByteText
 public import Store
 public import StoreCore
 

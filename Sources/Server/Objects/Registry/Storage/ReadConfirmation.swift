@@ -1,5 +1,3 @@
-import ByteText
-
 /// Whether this member has confirmed a linearizable read lately. If it has not, it is cut off: it is not ready, and
 /// serves no watches.
 ///

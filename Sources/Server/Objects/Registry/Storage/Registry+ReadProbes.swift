@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 import Store
 import StoreCore
 import Synchronization

@@ -1,5 +1,3 @@
-import ByteText
-
 /// What the server knows about a ``SnapshotEntry``.
 package struct EntryState: Codable, Sendable {
     /// Of the entry's value; nil if it has none, or if there is a problem.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The changed lines between two texts, with three lines around them.
 ///
 /// As in the difflib that Kubernetes uses, the longest common run is matched first, and then what is on its two sides.

@@ -1,5 +1,4 @@
 import APIErrors
-import ByteText
 internal import Kubernetes
 
 /// Warnings about services and other objects that hold addresses.

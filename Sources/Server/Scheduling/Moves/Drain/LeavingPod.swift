@@ -1,4 +1,3 @@
-import ByteText
 import SchedulerEngine
 
 /// What the engine knows about a pod that has to leave its node, and about its workload.

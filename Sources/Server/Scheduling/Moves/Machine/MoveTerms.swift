@@ -1,6 +1,5 @@
 import APIClient
 import APIErrors
-import ByteText
 import SchedulerEngine
 
 /// How the four uses of moves differ: the policy and the commands each consolidate and drain.

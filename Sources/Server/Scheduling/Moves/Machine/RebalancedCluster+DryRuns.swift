@@ -1,6 +1,5 @@
 import APIClient
 import APIErrors
-import ByteText
 import Kubernetes
 import Scheduler
 import SchedulerEngine

@@ -1,5 +1,4 @@
 import APIClient
-import ByteText
 import Kubernetes
 import Scheduler
 import SchedulerEngine

@@ -1,4 +1,3 @@
-import ByteText
 import SchedulerEngine
 
 /// Whether the pods of a PodGroup were placed, for its status.

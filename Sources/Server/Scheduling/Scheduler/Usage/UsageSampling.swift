@@ -1,4 +1,3 @@
-import ByteText
 import SchedulerEngine
 
 /// When the usage is read for a strategy, and whether it is fresh.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The removal of less important pods from a node, so that another pod fits there.
 public struct Preemption: Equatable, Sendable {
     /// A pod by its name and UID.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A decision that a pod fits on no node at present.
 public struct Rejection: Equatable, Sendable {
     public var pod: PodName

@@ -1,5 +1,3 @@
-import ByteText
-
 /// CPU in thousandths of a core and memory in bytes, in the order of the rows of nodes.
 public typealias UsedAmounts = SIMD2<Double>
 

@@ -1,5 +1,3 @@
-import ByteText
-
 /// How many pods of an application may be disrupted now: the status of a PodDisruptionBudget.
 public struct DisruptionBudget: Hashable, Sendable {
     public var namespace: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Selects pods by their namespace and labels, within a domain of a topology.
 public struct PodAffinityTerm: Hashable, Sendable {
     /// Nodes with the same value of this label are in the same domain.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// One label of a node or pod.
 public struct Label: Hashable, Sendable {
     public var key: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A taint of a node. Pods that do not tolerate it avoid the node.
 public struct Taint: Hashable, Sendable {
     public enum Effect: String, Hashable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A condition on a field of a node. Kubernetes supports metadata.name only.
 public struct FieldRequirement: Hashable, Sendable {
     public var field: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// What decides whether the pods of a ReplicaSet, StatefulSet or ReplicationController may be moved.
 public struct OwnerDescription: Equatable, Sendable {
     /// spec.replicas.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A scheduling step compares a pod's rules with every node or pod. It fills caches that other pods share, so it cannot stop
 /// halfway. Its work is therefore limited before the engine gets the pod.
 extension PodDescription {

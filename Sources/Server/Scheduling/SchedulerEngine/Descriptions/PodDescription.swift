@@ -1,5 +1,3 @@
-import ByteText
-
 /// Namespace and name of a pod.
 public struct PodName: Hashable, Sendable, CustomStringConvertible {
     public var namespace: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A group of pods that name it.
 public struct PodGroupDescription: Equatable, Sendable {
     public var uid: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Whether a running pod may be moved to another node.
 public struct PodMobility: Hashable, Sendable {
     /// A property of a pod that keeps it on its node.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A volume of a CSI driver that is attached to a node, or will be. Drivers limit their number for each node.
 public struct AttachedVolume: Hashable, Sendable {
     public var driver: String

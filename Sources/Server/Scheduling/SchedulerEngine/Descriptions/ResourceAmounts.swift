@@ -1,5 +1,3 @@
-import ByteText
-
 /// An amount of an extended resource, such as `example.com/gpu` or hugepages.
 public struct ExtendedAmount: Hashable, Sendable {
     public var name: String

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The requirements of a pod's claims for its node.
 public struct VolumeDemand: Hashable, Sendable {
     /// The nodes that reach its existing volumes. For each volume, one of the terms must match.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The devices of one claim.
 public struct DeviceAllocation: Hashable, Sendable {
     public struct Device: Hashable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Finds devices on one node for the claims of a pod.
 ///
 /// Tries all combinations until one satisfies all requests, as Kubernetes does: the devices in the order of their

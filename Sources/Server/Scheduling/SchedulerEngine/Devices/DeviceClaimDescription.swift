@@ -1,5 +1,3 @@
-import ByteText
-
 /// Whether drivers have prepared the devices of a claim, which some do before its pod is bound.
 public enum DevicePreparation: Sendable { case ready, pending, failed }
 

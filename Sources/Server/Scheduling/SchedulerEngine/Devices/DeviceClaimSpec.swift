@@ -1,5 +1,3 @@
-import ByteText
-
 /// What a claim asks for. Equal for the claims that are made from one template.
 public struct DeviceClaimSpec: Hashable, Sendable {
     public var requests: [DeviceRequest]

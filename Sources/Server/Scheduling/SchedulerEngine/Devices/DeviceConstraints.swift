@@ -1,5 +1,3 @@
-import ByteText
-
 /// The constraints of a claim, and the values of the devices that were chosen for it so far.
 struct ConstrainedDevices {
     private let constraints: [DeviceConstraint]

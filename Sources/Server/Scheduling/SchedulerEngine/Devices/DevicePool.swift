@@ -1,4 +1,3 @@
-import ByteText
 import Caching
 
 /// Evaluates the expressions that select devices. They are in CEL, which the engine does not know.

@@ -1,4 +1,3 @@
-import ByteText
 internal import CSchedulerABI
 
 // Strategies see devices as numbers: a driver, and millionths of a device.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The devices of the cluster, the claims for them, and what is allocated.
 struct DeviceTable {
     /// Nodes whose devices have changed.

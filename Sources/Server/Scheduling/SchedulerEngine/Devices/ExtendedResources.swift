@@ -1,5 +1,3 @@
-import ByteText
-
 /// The requests of a pod's containers, if there is one for a resource that a device class may provide, such as
 /// `example.com/gpu`.
 public final class ContainerDeviceRequests: Hashable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The name of a device, which is unique in the cluster.
 public struct DeviceID: Hashable, Sendable {
     public var driver: String

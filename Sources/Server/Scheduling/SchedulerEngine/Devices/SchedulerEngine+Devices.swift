@@ -1,7 +1,5 @@
 // MARK: - Devices, classes and claims
 
-import ByteText
-
 extension SchedulerEngine {
     /// - Parameters:
     ///   - slice: Devices that a driver publishes; nil if the ResourceSlice was deleted.

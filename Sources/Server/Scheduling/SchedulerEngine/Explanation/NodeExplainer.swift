@@ -1,5 +1,3 @@
-import ByteText
-
 /// Finds all filters that exclude a node for a class of pods. Scheduling itself stops at the first one.
 struct NodeExplainer {
     private typealias Node = PlacementExplanation.Node

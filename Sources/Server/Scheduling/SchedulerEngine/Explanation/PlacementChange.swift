@@ -1,5 +1,3 @@
-import ByteText
-
 /// One change that removes an obstacle between a pod and a node.
 public enum PlacementChange: Hashable, Sendable {
     /// The pod requests less of a resource. CPU is in thousandths of a core.

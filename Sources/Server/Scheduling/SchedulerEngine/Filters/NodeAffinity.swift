@@ -1,5 +1,3 @@
-import ByteText
-
 /// NodeAffinity: the node selector and the required node affinity.
 extension NodeDemand {
     func matchesAffinity(of node: NodeDescription) -> Bool {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The filters that read only the description of a node, in Kubernetes' order. Each has a file of its own.
 extension NodeDemand {
     /// Calls `reject` for each filter that rejects the node, until it returns true.

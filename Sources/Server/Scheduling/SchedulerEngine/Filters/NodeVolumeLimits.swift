@@ -1,5 +1,3 @@
-import ByteText
-
 /// NodeVolumeLimits: a node holds only so many volumes of a CSI driver.
 extension NodeTable {
     func exceedsVolumeLimit(_ trial: NodeTrial, _ wanted: PodVolumes) -> Bool {

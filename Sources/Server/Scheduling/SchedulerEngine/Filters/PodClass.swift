@@ -1,5 +1,3 @@
-import ByteText
-
 /// All properties of a pod that affect its scheduling.
 struct PodClassKey: Hashable {
     var demand: NodeDemand

@@ -1,4 +1,3 @@
-import ByteText
 import Caching
 
 /// What the filters of pods on nodes and the scores of resources read of a pod.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// VolumeBinding: the node reaches the pod's volumes, and can get those that are missing.
 extension VolumeDemand {
     /// The reasons against a node; empty if there are none.

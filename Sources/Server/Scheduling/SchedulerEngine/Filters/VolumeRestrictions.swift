@@ -1,5 +1,3 @@
-import ByteText
-
 /// VolumeRestrictions: some disks serve one pod on a node, and a ReadWriteOncePod claim one pod in the cluster.
 extension NodeTable {
     func hasDiskConflict(_ trial: NodeTrial, _ wanted: PodVolumes) -> Bool {

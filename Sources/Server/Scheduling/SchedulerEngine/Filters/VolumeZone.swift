@@ -1,5 +1,3 @@
-import ByteText
-
 /// VolumeZone: the node is in the zone and region that the labels of the pod's volumes name.
 extension VolumeDemand {
     private static let oldZone = "failure-domain.beta.kubernetes.io/zone"

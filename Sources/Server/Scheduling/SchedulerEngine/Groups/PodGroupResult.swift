@@ -1,5 +1,3 @@
-import ByteText
-
 /// The result of scheduling the waiting pods of a group together: nodes for enough of them, or for none.
 public struct PodGroupResult: Equatable, Sendable {
     /// Namespace and name.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The groups and their pods, whichever is known first.
 struct PodGroups {
     struct Group {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The texts for the pods of a group that is not placed, in Kubernetes' format.
 enum GroupText {
     static let waitsForOthers =

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The pods that are ready to be scheduled. The highest priority comes first, and within it namespaces take turns.
 ///
 /// Only the first pod of each namespace and priority competes with others. Each operation is O(log *n*).

@@ -1,5 +1,3 @@
-import ByteText
-
 /// A pod and its scheduling state.
 final class PodEntry {
     enum SchedulingState {

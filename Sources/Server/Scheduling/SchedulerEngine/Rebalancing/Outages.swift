@@ -1,5 +1,3 @@
-import ByteText
-
 /// The pods that are leaving, by UID, each with the labels of the pod that serves in its place; nil if none does.
 public typealias Departures = [String: Labels?]
 

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The places that are kept for the replacements of evicted pods, and for the waiting pods that moves make room for.
 ///
 /// A place is kept by a placeholder: a pod of the highest priority that is nominated to the node, and is in no queue.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// What the execution of moves depends on, besides the engine's nodes and pods.
 public struct MoveConditions: Sendable {
     public var options: PlanOptions

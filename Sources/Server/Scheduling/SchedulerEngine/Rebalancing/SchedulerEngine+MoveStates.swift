@@ -1,5 +1,3 @@
-import ByteText
-
 /// How far a move that begins with the eviction has come.
 public enum MoveState: Equatable, Sendable {
     /// The eviction has not been seen yet.

@@ -1,7 +1,5 @@
 // MARK: - Reserving
 
-import ByteText
-
 extension SchedulerEngine {
     /// Like ``check(_:leaving:replacement:_:)``, but keeps the place on the target if the move is possible.
     public mutating func reserve(

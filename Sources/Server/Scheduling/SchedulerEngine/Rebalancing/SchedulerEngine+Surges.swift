@@ -1,5 +1,3 @@
-import ByteText
-
 /// What the engine knows about the nodes and the workload of a surge.
 public struct SurgeSurroundings: Equatable, Sendable {
     /// The ReplicaSet's pods that are ready on a healthy node, apart from the old pod and its replacement.

@@ -1,5 +1,3 @@
-import ByteText
-
 extension SchedulerEngine {
     /// The pods that the replacements of a drain would preempt, if no node is added.
     ///

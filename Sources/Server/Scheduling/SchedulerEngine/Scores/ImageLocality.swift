@@ -1,5 +1,3 @@
-import ByteText
-
 /// The container images of a pod.
 public struct PodImages: Hashable, Sendable {
     /// Of all containers and volumes; a name occurs as often as it is used.

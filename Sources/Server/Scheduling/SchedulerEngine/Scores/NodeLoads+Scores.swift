@@ -1,5 +1,3 @@
-import ByteText
-
 extension NodeLoads {
     /// Writes ``NodeTable/resourceScore(_:_:_:)`` for all nodes, in a loop without branches that the compiler vectorizes.
     ///

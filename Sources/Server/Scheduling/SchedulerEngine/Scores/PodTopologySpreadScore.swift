@@ -1,5 +1,3 @@
-import ByteText
-
 /// PodTopologySpread: fewer pods of the same group in the domains of a node are better.
 struct PodTopologySpreadScore {
     private struct Part {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// NodeResourcesFit and NodeResourcesBalancedAllocation. They depend only on the node and the pod's
 /// requests.
 extension NodeTable {

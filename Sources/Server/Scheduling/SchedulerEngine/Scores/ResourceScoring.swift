@@ -1,5 +1,3 @@
-import ByteText
-
 /// The scoring strategy of NodeResourcesFit.
 public struct ResourceScoring: Hashable, Sendable {
     public enum Strategy: Hashable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// How the scores of Kubernetes' plugins are computed and how much each counts, from 0 on. The defaults are those of
 /// Kubernetes' default profile.
 public struct ScoreWeights: Hashable, Sendable {

@@ -1,5 +1,3 @@
-import ByteText
-
 /// All that decisions depend on, as plain values. Another engine can begin with it.
 public struct ClusterContents: Sendable {
     public var nodes: [NodeDescription] = []

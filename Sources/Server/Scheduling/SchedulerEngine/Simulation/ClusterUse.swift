@@ -1,5 +1,3 @@
-import ByteText
-
 /// How many nodes have pods, how full these nodes are, and how well workloads are spread.
 public struct ClusterUse: Equatable, Sendable {
     public var nodes = 0

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Places pods in a copy of a cluster, without writing anything.
 ///
 ///     var simulation = PlacementSimulation(of: contents, strategy: strategy)

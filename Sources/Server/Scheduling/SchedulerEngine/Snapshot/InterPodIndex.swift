@@ -1,5 +1,3 @@
-import ByteText
-
 /// The pods on nodes that carry a term of affinity.
 final class TermCarriers {
     let term: PodAffinityTerm

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Pods on nodes that have something in common.
 protocol CountedPods: AnyObject {
     func count(on node: Int) -> Int32

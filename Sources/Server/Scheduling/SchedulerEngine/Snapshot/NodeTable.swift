@@ -1,5 +1,3 @@
-import ByteText
-
 /// All nodes as arrays. Each resource has a row with one element for each node.
 ///
 /// A node keeps its index until it is removed. Free indices are reused.

@@ -1,4 +1,3 @@
-import ByteText
 import Caching
 
 /// Counts the matching pods on each node, and in the domains of the topologies in use.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// The usage of every pod: measured, or else estimated from the pods that are.
 struct UsageEstimates {
     private struct Mean {

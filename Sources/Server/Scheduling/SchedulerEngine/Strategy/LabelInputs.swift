@@ -1,4 +1,3 @@
-import ByteText
 internal import CSchedulerABI
 
 /// The node labels that a strategy has selected.

@@ -1,4 +1,3 @@
-import ByteText
 public import CSchedulerABI
 
 /// The input of a strategy: a class of pods, all nodes, and the changes since the last call.

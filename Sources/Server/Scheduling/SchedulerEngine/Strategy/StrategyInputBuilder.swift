@@ -1,4 +1,3 @@
-import ByteText
 internal import CSchedulerABI
 
 /// Builds the input of a strategy. Reuses its memory for each decision.

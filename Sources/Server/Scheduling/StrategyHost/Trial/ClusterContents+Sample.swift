@@ -1,4 +1,3 @@
-import ByteText
 internal import SchedulerEngine
 
 extension ClusterContents {

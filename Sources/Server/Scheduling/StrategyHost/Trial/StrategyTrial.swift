@@ -1,4 +1,3 @@
-import ByteText
 public import SchedulerEngine
 
 /// Runs a strategy on generated clusters, without a server.

@@ -1,4 +1,3 @@
-import ByteText
 internal import Glibc
 
 /// What the kernel reports about a process, or about one thread.

@@ -1,4 +1,3 @@
-import ByteText
 internal import Glibc
 
 /// What a custom strategy may use, from the file `libmartlet-ID.permissions` beside its library.

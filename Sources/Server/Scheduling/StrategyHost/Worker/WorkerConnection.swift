@@ -1,4 +1,3 @@
-import ByteText
 internal import CSandbox
 internal import Glibc
 

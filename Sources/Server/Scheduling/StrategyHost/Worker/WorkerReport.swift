@@ -1,4 +1,3 @@
-import ByteText
 internal import CSchedulerABI
 internal import SchedulerEngine
 

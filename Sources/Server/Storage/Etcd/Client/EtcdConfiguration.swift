@@ -1,4 +1,3 @@
-import ByteText
 import FoundationEssentials
 public import Transport
 

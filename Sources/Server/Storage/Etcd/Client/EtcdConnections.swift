@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 import Synchronization
 import Transport

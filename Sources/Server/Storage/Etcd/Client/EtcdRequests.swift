@@ -1,4 +1,3 @@
-import ByteText
 import GRPC
 
 /// The keys from `start` up to, and without, `end`; only `start` if `end` is nil.

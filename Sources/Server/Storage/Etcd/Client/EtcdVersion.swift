@@ -1,5 +1,3 @@
-import ByteText
-
 /// The release of an etcd member.
 public struct EtcdVersion: Sendable {
     private let numbers: [Int]

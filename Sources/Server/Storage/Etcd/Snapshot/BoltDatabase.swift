@@ -1,4 +1,3 @@
-import ByteText
 import FoundationEssentials
 
 /// Why a file is no etcd snapshot that can be read.

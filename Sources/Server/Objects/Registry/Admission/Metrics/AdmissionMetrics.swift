@@ -1,4 +1,3 @@
-import ByteText
 import CEL
 public import Monitoring
 

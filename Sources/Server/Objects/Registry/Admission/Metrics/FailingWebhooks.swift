@@ -1,4 +1,3 @@
-import ByteText
 import Monitoring
 import Synchronization
 

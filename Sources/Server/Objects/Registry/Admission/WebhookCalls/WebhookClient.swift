@@ -1,5 +1,3 @@
-import ByteText
-
 /// Sends requests to webhooks. This module has no sockets; the module Webhooks implements the client.
 public protocol WebhookClient: Sendable {
     /// Posts JSON and returns the response, whatever its status.

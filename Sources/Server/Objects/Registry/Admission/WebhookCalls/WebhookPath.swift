@@ -1,4 +1,3 @@
-import ByteText
 import Encodings
 
 /// The paths at which webhooks are called.

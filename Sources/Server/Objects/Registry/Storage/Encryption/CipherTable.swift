@@ -1,4 +1,3 @@
-import ByteText
 import Store
 
 /// The ciphers of each resource, resolved when a configuration is loaded.

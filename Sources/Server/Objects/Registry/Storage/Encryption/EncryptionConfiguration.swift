@@ -1,4 +1,3 @@
-import ByteText
 import PKI
 
 /// The keys of an EncryptionConfiguration, by resource.

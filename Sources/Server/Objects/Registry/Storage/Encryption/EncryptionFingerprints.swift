@@ -1,5 +1,3 @@
-import ByteText
-
 /// Identifies the keys of an EncryptionConfiguration without revealing them, so that members can compare theirs.
 package struct EncryptionFingerprints: Codable, Hashable, Sendable {
     /// By resource pattern, in the order of the file. The first key encrypts.

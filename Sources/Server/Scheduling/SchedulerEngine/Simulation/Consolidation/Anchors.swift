@@ -1,5 +1,3 @@
-import ByteText
-
 /// What keeps pods and nodes out of one plan, whatever room there is.
 struct Anchors {
     /// All causes, by the number of the pod.

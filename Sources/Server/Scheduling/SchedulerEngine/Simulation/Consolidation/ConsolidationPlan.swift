@@ -1,5 +1,3 @@
-import ByteText
-
 /// The eviction of a pod, and the node for its replacement.
 public struct PodMove: Equatable, Sendable {
     public var pod: PodName

@@ -3,8 +3,6 @@
 // No move of any plan raises the moves that a ``SpreadGoal`` needs, or takes a node near the usage limit. So balancing ends,
 // and packing does not undo it.
 
-import ByteText
-
 extension ConsolidationPlanner {
     /// A node that stays overloaded loses only pods that use this fraction of it.
     private static let reliefMin: Double = 0.05

@@ -1,7 +1,5 @@
 // Lowering the sum of the prices of the nodes in use.
 
-import ByteText
-
 extension ConsolidationPlanner {
     /// Up to this number of nodes that may be freed or opened, all their combinations are considered.
     private static let choicesMax = 12

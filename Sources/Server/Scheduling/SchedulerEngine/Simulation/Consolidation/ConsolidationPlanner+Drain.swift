@@ -1,7 +1,5 @@
 // Moving pods off nodes that are to be drained.
 
-import ByteText
-
 extension ConsolidationPlanner {
     /// Plans a move for each pod that has a target, and records why each other pod stays. Empty nodes are targets too.
     mutating func drain() {

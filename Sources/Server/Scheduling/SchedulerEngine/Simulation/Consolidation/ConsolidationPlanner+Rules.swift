@@ -1,7 +1,5 @@
 // What a target must satisfy beyond the scheduler's filters.
 
-import ByteText
-
 extension ConsolidationPlanner {
     /// Nodes that pass through one rule after the other.
     struct Candidates {

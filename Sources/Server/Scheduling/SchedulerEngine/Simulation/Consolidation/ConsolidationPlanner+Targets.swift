@@ -1,7 +1,5 @@
 // Which node a moved pod gets.
 
-import ByteText
-
 extension ConsolidationPlanner {
     enum TargetChoice {
         /// The strategy chooses among the nodes that are expected to stay.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// Plans the moves that make room for waiting pods and free nodes, drain nodes, or balance them.
 ///
 /// Tries to empty the nodes one after the other, the cheapest first, until none can be emptied. So a second plan for the

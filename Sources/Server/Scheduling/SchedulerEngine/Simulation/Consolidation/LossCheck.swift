@@ -1,5 +1,3 @@
-import ByteText
-
 /// Whether the pods of any one lost node, or zone, would fit on the other nodes.
 public struct LossCheck: Equatable, Sendable {
     /// The node or zone whose loss leaves the most pods pending; nil if none leaves any.

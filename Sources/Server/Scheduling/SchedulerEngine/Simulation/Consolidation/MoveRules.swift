@@ -1,7 +1,5 @@
 // What keeps a pod or a node out of a move, whatever room there is. Plans and their execution apply the same rules.
 
-import ByteText
-
 extension SchedulerEngine {
     /// Why a running pod must not be evicted. Considers neither the other pods of its workload nor disruption budgets.
     func anchors(

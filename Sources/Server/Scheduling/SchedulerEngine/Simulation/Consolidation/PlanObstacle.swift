@@ -1,5 +1,3 @@
-import ByteText
-
 /// One reason why the pods of a workload keep nodes in use. It has a remedy.
 public struct PlanObstacle: Equatable, Sendable {
     /// `Deployment shop/web`

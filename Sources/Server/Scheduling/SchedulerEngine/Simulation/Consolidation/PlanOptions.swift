@@ -1,5 +1,3 @@
-import ByteText
-
 /// The pods that a plan may move, and the room that it leaves.
 public struct PlanOptions: Equatable, Sendable {
     /// Moves that are not planned by default.

@@ -1,5 +1,3 @@
-import ByteText
-
 /// An effect of a plan on a workload that an operator should know before the plan runs.
 public struct PlanRisk: Hashable, Sendable {
     /// The most serious first.

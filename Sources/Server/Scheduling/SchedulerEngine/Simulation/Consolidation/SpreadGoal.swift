@@ -1,5 +1,3 @@
-import ByteText
-
 /// How evenly some pods should be spread: by a constraint of theirs, or else over zones.
 struct SpreadGoal {
     /// Pods with the same identity are spread together.

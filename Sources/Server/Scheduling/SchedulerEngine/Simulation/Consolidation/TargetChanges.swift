@@ -1,5 +1,3 @@
-import ByteText
-
 /// Knows which other targets a planned move may get.
 ///
 /// The moves after it were checked with the pod on its first target. They stay valid if the new target is in the same

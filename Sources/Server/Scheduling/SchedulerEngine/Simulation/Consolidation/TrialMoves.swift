@@ -1,5 +1,3 @@
-import ByteText
-
 /// Moves pods between the nodes of a simulation's engine, and can take the moves back.
 struct TrialMoves {
     /// A pod that was taken from its node.
