@@ -20,16 +20,6 @@ struct HTTPAdapter: RequestHandler {
     var requestTimeout: Duration = .seconds(60)
 
     func respond(to request: HTTPRequest) async -> HTTPResponse {
-        let known = PreparedHeads.of(request.connection)
-        for head in known.heads {
-            guard let (name, path) = head.match(request), server.isCurrent(head.prepared) else { continue }
-            return HTTPResponse(
-                await server.respond(to: head.prepared, name: name, path: path, upload: Self.upload(request.body)))
-        }
-        return await respond(toUnprepared: request, known)
-    }
-
-    private func respond(toUnprepared request: HTTPRequest, _ known: PreparedHeads) async -> HTTPResponse {
         if case .invalid(let error) = TimeoutParameter(of: request), !isWatch(request) {
             return .badRequest("invalid timeout specified in the request URL - \(error)")
         }
@@ -41,15 +31,8 @@ struct HTTPAdapter: RequestHandler {
         asked.stream = { ClientStream(request) }
         asked.concurrentWrites = request.concurrentWrites
         asked.remoteAddress = request.connection.remoteAddress
-        asked.connection = known.share
-        let response = await server.respond(to: asked)
-        // Unauthenticated clients get no memory. The settings decide which user a front proxy names, and they can change.
-        if !response.isForUnauthenticated, request.connection.proxyName == nil, known.recordMiss(),
-            let prepared = await server.prepare(asked), let head = PreparedHeads.Head(request, prepared)
-        {
-            known.add(head) { server.isCurrent($0.prepared) }
-        }
-        return HTTPResponse(response)
+        asked.connection = request.connection.share
+        return HTTPResponse(await server.respond(to: asked))
     }
 
     private static let unreadBytesMax: Int = ServerLimits().streamWindowBytes

@@ -57,6 +57,6 @@ extension APIRequest {
             method: "POST", target: call.path, headers: call.metadata, credentials: credentials,
             body: { () throws(APIError) in [] })
         remoteAddress = call.connection.remoteAddress
-        connection = PreparedHeads.of(call.connection).share
+        connection = call.connection.share
     }
 }

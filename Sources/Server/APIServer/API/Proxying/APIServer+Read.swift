@@ -29,7 +29,7 @@ extension APIServer {
         let response: APIResponse? = await within(Self.readTimeout) {
             var context = RequestContext(request, from: nil)
             context.user = caller
-            return await self.respond(to: request, nil, &context)
+            return await self.respond(to: request, &context)
         }
         guard let response else { throw .timeout() }
         return response

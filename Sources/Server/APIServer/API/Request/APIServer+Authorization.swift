@@ -17,7 +17,7 @@ extension APIServer {
             let now: Timestamp = registry.environment.now()
             let user: UserInfo
             do throws(APIError) {
-                user = try await traced(as: request.isPrepared ? nil : request.activity) { () async throws(APIError) in
+                user = try await traced(as: request.activity) { () async throws(APIError) in
                     try await authenticator.identity(
                         of: credentials, path: PercentEncoding.decode(request.target.path[...]), now: now)
                 }

@@ -24,28 +24,21 @@ extension APIServer {
     /// Returns the response to a client's request, in a format that the client accepts.
     public func respond(to request: APIRequest) async -> APIResponse {
         var context = RequestContext(request, from: RequestSender(request, isAudited: audit != nil || faults != nil))
-        return await respond(to: request, nil, &context)
+        return await respond(to: request, &context)
     }
 
-    /// - Parameter prepared: Nil if the request's route, parameters and formats still have to be parsed.
-    func respond(to request: APIRequest, _ prepared: PreparedRequest?, _ context: inout RequestContext) async
-        -> APIResponse
-    {
+    func respond(to request: APIRequest, _ context: inout RequestContext) async -> APIResponse {
         if context.sender != nil { context.arrival = metrics.begin(method: request.method) }
         context.unreadBytes = request.upload?.unreadBytes ?? 0
         let result: Result<APIResponse, APIError> = await process(&context) { (context) async throws(APIError) in
-            guard let prepared else { return try await decode(request, &context) }
-            context.place?.unread = nil
-            var operation: Operation = prepared.operation
-            operation.reuse(by: context.caller, name: context.target.name, body: try await body(of: request, context))
-            return work(consume operation, prepared.handler, prepared.form, context)
+            try await decode(request, &context)
         }
         var response: APIResponse = response(result, to: request, context)
         let (audit, slot) = (context.audit, context.slot)
         if let warning = request.credentials.warning { response.warn(warning) }
         if let admission = context.place?.admission { response.add(admission) }
         response.addCommonHeaders { audit?.id ?? context.auditID ?? registry.environment.makeUID() }
-        if prepared?.wantsIndentation ?? request.wantsIndentation(context.query) { response.indent() }
+        if request.wantsIndentation(context.query) { response.indent() }
         if let place = context.place.take() { response.charge(to: responseMemory, place) }
         let mayGoElsewhere: Bool = (response.status == 429 || response.status >= 500) && isCutOff
         response.closesConnection = mayGoElsewhere || response.status == 429 && request.connection?.isCharged == false

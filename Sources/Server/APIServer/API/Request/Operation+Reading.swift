@@ -97,22 +97,6 @@ extension Operation {
     }
 }
 
-extension Operation {
-    /// Whether a request that differs only in the name and the body would be parsed to the same parameters.
-    var isReusable: Bool {
-        // A deletion has parameters in its body. The name of a Namespace is also its namespace.
-        [.get, .create, .update, .patch].contains(verb) && type !== Registry.namespaceType && warnings.all.isEmpty
-    }
-
-    /// Makes a copy of an operation that ``isReusable`` the operation of another request.
-    mutating func reuse(by caller: UserInfo, name: String?, body bytes: [UInt8]) {
-        self.caller = caller
-        self.name = name
-        warnings = Warnings()
-        if case .encoded(_, let mediaType) = body { body = .encoded(bytes, mediaType: mediaType) }
-    }
-}
-
 /// A Content-Type without its parameters.
 private func mediaType(_ header: String) -> String {
     if MediaType(rawValue: header) != nil || PatchKind(rawValue: header) != nil { return header }

@@ -25,8 +25,6 @@ struct RequestContext: Sendable {
     var waitsForMemory: Bool = false
     /// What can arrive of its body before it is read.
     var unreadBytes: Int = 0
-    /// Whether its path and its credentials have been read before, so that they cannot end the process.
-    var isPrepared: Bool = false
     /// Whether it only opens a call of the bulk service, whose operations are queued, authorized and logged one by one.
     var opensCall: Bool = false
     /// Whether its connection has so many writes in flight that one thread should not execute them all.

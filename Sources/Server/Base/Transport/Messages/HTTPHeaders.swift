@@ -105,19 +105,6 @@ public struct HTTPHeaders: Sendable {
         }
     }
 
-    /// Whether both have the same fields in the same order. The values of the fields called `name` may differ.
-    public func hasSameFields(as other: HTTPHeaders, except name: String) -> Bool {
-        guard fields.count == other.fields.count else { return false }
-        let mine = bytes.span
-        let others = other.bytes.span
-        for (field, counterpart) in zip(fields, other.fields) {
-            guard field.nameCount == counterpart.nameCount else { return false }
-            if haveSameBytes(mine.extracting(field.range), others.extracting(counterpart.range)) { continue }
-            guard matches(field, name), other.matches(counterpart, name) else { return false }
-        }
-        return true
-    }
-
     /// Removes fields until names and values have at most `bytesMax` bytes, with ``fieldOverhead`` added for
     /// each. Removes warnings first, starting with the last one, then the largest fields.
     mutating func shorten(to bytesMax: Int) {
@@ -225,7 +212,7 @@ private func marks(_ word: UInt64, from low: UInt8, through high: UInt8) -> UInt
     return (small &+ ones &* UInt64(0x80 - low)) & ~(small &+ ones &* UInt64(0x7f - high)) & ~word
 }
 
-package func haveSameBytes(_ one: Span<UInt8>, _ other: Span<UInt8>) -> Bool {
+func haveSameBytes(_ one: Span<UInt8>, _ other: Span<UInt8>) -> Bool {
     guard one.count == other.count else { return false }
     return unsafe one.withUnsafeBytes { one in
         unsafe other.withUnsafeBytes { other in

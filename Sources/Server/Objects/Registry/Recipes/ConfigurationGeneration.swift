@@ -1,7 +1,7 @@
 import Kubernetes
 import Wire
 
-/// The changes that end prepared requests, plans and recipes: those of objects that decide how other objects are served
+/// The changes that end plans and recipes: those of objects that decide how other objects are served
 /// and admitted. ``WatchHub/generation`` counts them.
 enum ConfigurationGeneration {
     private enum Changes {
