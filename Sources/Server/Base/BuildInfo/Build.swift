@@ -9,7 +9,7 @@ package struct Build: Hashable, Sendable, CustomStringConvertible {
     package let commit: String
 
     /// The build of this process.
-    package static let current: Build = Build(version: "0.3.0", commit: unsafe String(cString: linkedCommit()))
+    package static let current: Build = Build(version: "0.4.0", commit: unsafe String(cString: linkedCommit()))
 
     package init(version: String, commit: String) {
         self.version = version
@@ -19,7 +19,7 @@ package struct Build: Hashable, Sendable, CustomStringConvertible {
     package var commitHash: String { String(commit.prefix { $0 != "-" }) }
     package var isDirty: Bool { commit.hasSuffix("-dirty") }
 
-    /// `0.3.0 (28c3cfba)`.
+    /// `0.4.0 (28c3cfba)`.
     package var description: String {
         commit.isEmpty ? version : "\(version) (\(commitHash.prefix(8))\(isDirty ? "-dirty" : ""))"
     }
