@@ -157,7 +157,8 @@ targets += group(
         systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
         module("ByteText"),
         module("Encodings"),
-        module("Wire", uses: "CSchema CYAML Encodings"),
+        module("Saturating"),
+        module("Wire", uses: "CSchema CYAML Encodings Saturating"),
         module("KubernetesViews", uses: "Wire", unoptimized),
         module("Kubernetes", uses: "KubernetesViews Wire"),
         module("APIErrors", uses: "Encodings Kubernetes Wire"),
@@ -352,7 +353,7 @@ targets += group(
                 CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire
                 """,
             onCallersExecutor),
-        module("Doctor", uses: "KubeClient PKI Transport Wire"),
+        module("Doctor", uses: "KubeClient Kubernetes PKI Transport Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
@@ -576,6 +577,7 @@ targets += group(
             "Repositories",
             uses: "CaseFiles Manifests OfflineValidation Posix Repositories SeededRandomness TemporaryFiles Wire",
             data: ["Cases"]),
+        tests("Saturating", uses: "Saturating"),
         tests("SchedulerEngine", uses: "CaseFiles SchedulerEngine SchedulerScript SeededRandomness", data: ["Cases"]),
         tests(
             "SchedulerPlugin",

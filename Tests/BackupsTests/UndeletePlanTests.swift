@@ -16,7 +16,7 @@ struct UndeletePlanTests {
             objects[key] = EntryState(saved: line.verb == "unreadable" ? nil : outline)
             if line.verb == "unreadable" { objects[key]?.problem = "its key is missing" }
             if line.verb == "replaced" { outline.uid = "another" }
-            outline.isTerminating = line.verb == "terminating"
+            outline.isBeingDeleted = line.verb == "terminating"
             if line.verb != "deleted", line.verb != "unreadable" { live[key] = outline }
         }
         let command = try #require(script.last)

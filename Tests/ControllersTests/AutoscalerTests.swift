@@ -262,7 +262,7 @@ private struct AutoscalerWorld {
     private var reading: MetricsReader.Reading {
         if let total { return .success(.total(total * 1000)) }
         if autoscaler.spec.metrics.first?.resource == nil { return .failure(MetricError("nobody measures it")) }
-        let used = (try? Quantity(parsing: usage))?.milliunits ?? 0
+        let used = Int64((try? Quantity(parsing: usage))?.milliunits ?? 0)
         return .success(.pods(Dictionary(uniqueKeysWithValues: (0..<replicas).map { ("p\($0)", used) })))
     }
 

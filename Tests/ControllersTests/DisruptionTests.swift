@@ -64,7 +64,7 @@ struct StaleDisruptionTests {
         guard case .updatePart(let tree, "status")? = decision.writes.first else {
             return #expect(Bool(false))
         }
-        let condition = try #require(CoreV1.Pod(tree)?.condition("DisruptionTarget"))
+        let condition = try #require(CoreV1.Pod(tree)?.status.conditions.find("DisruptionTarget"))
         #expect(condition.status == "False" && condition.reason.isEmpty)
     }
 

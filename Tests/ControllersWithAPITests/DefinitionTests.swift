@@ -73,7 +73,9 @@ struct DefinitionTests {
         try await api.withControllers {
             _ = try await api.admin.create(widgets)
             let name = "widgets.example.com"
-            try await api.until { try await api.find(Definition.self, name)?.isTrue("Established") == true }
+            try await api.until {
+                try await api.find(Definition.self, name)?.status.conditions.isTrue("Established") == true
+            }
             try await api.until {
                 try await api.find(ApiregistrationV1.APIService.self, "v1.example.com")?
                     .status.conditions.first?.status == "True"

@@ -76,7 +76,7 @@ struct EvictionTests {
         try await evict(api)
         let pod = try await api.find(CoreV1.Pod.self, "pod", in: namespace)
         #expect(pod?.metadata.isBeingDeleted == true)
-        #expect(pod?.condition("DisruptionTarget")?.reason == "EvictionByEvictionAPI")
+        #expect(pod?.status.conditions.find("DisruptionTarget")?.reason == "EvictionByEvictionAPI")
         let budget = try await api.find(PolicyV1.PodDisruptionBudget.self, "web", in: namespace)
         let status = try #require(budget).status
         #expect(status.disruptionsAllowed == 0)

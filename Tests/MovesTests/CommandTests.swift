@@ -97,7 +97,9 @@ struct CommandTests {
         let old: Set<String> = Set(world.workloads[0].pods.map(\.metadata.uid))
         var removedAt: [Timestamp] = []
         func note(_ world: RebalancingWorld) -> Bool {
-            let left: Int = world.workloads[0].pods.count { old.contains($0.metadata.uid) && !$0.isTerminating }
+            let left: Int = world.workloads[0].pods.count {
+                old.contains($0.metadata.uid) && !$0.metadata.isBeingDeleted
+            }
             while removedAt.count < old.count - left { removedAt.append(world.now) }
             return removedAt.count == 2
         }

@@ -69,7 +69,9 @@ struct DrainTests {
             try await world.run(seconds: 900) { last.result != nil && $0.isFullyAvailable }
             #expect(last.hasSucceeded, "seed \(seed): \(staying(last))")
             #expect(
-                world.workloads.flatMap(\.pods).allSatisfy { $0.isTerminating || $0.controller?.kind == "ReplicaSet" })
+                world.workloads.flatMap(\.pods).allSatisfy {
+                    $0.metadata.isBeingDeleted || $0.metadata.controllerReference?.kind == "ReplicaSet"
+                })
         }
     }
 

@@ -203,9 +203,9 @@ final class RebalancingWorld {
             set(Self.unreachable, false, on: name)
         }
         for workload in workloads where !workload.crashDelays.isEmpty {
-            for pod in workload.pods where !pod.hasRestarted && !pod.isTerminating {
+            for pod in workload.pods where !pod.hasRestarted && !pod.metadata.isBeingDeleted {
                 guard let delay = workload.crashDelays[pod.metadata.uid],
-                    let since = pod.readyCondition?.lastTransitionTime,
+                    let since = pod.trueReadyCondition?.lastTransitionTime,
                     now - since >= delay
                 else { continue }
                 workload.change(pod: pod.metadata.name) {
@@ -213,12 +213,12 @@ final class RebalancingWorld {
                 }
             }
         }
-        let changing = pods.values.filter { !$0.mobility.isReady || $0.isTerminating || !failures.isEmpty }
+        let changing = pods.values.filter { !$0.mobility.isReady || $0.isBeingDeleted || !failures.isEmpty }
         for pod in changing.sorted(by: { $0.uid < $1.uid }) {
             let workload: ModelWorkload = workload(of: pod.name)
             let down: Int? = pod.nodeName.flatMap { failures[$0] }.map { second - $0 }
             let canStart: Bool = pod.nodeName != nil && down == nil && !workload.hasFailingImage
-            if down ?? 0 > 20 || pod.isTerminating && random.chance(permille: 400) {
+            if down ?? 0 > 20 || pod.isBeingDeleted && random.chance(permille: 400) {
                 workload.remove(pod: pod.name.name)
             } else if pod.mobility.isReady ? down ?? 0 > 3 : canStart && random.chance(permille: 400) {
                 workload.change(pod: pod.name.name) {

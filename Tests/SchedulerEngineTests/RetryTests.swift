@@ -54,7 +54,7 @@ private struct FullCluster: ~Copyable {
         case 0..<4: return create()
         case 4..<7:
             let names = pods.keys.sorted()
-            let leaving = names.filter { pods[$0]?.isTerminating == true }
+            let leaving = names.filter { pods[$0]?.isBeingDeleted == true }
             guard let name = (leaving.isEmpty || number(below: 3) == 0 ? names : leaving).randomElement(using: &random)
             else { return "nothing" }
             pods[name] = nil
@@ -139,7 +139,7 @@ private struct FullCluster: ~Copyable {
                 decisions.append("\(nominated.isEmpty ? "withdraw" : "preempt for") \(rejection.pod.name)")
                 for victim in rejection.preemption?.victims ?? [] {
                     guard var pod = pods[victim.name.name] else { continue }
-                    (pod.isTerminating, pod.isPreempted) = (true, true)
+                    (pod.isBeingDeleted, pod.isPreempted) = (true, true)
                     publish(pod)
                 }
             }

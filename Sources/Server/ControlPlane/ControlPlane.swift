@@ -203,7 +203,3 @@ package struct ControlPlane {
         for await _ in ends {}
     }
 }
-
-extension CoreV1.Node {
-    fileprivate var isReady: Bool { status.conditions.contains { $0.type == "Ready" && $0.status == "True" } }
-}

@@ -25,7 +25,7 @@ public struct CopiedNodes: Sendable {
 
         init(_ pod: CoreV1.Pod) {
             generation = pod.metadata.generation
-            isReady = pod.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
+            isReady = pod.isReady
         }
     }
 
@@ -41,7 +41,7 @@ public struct CopiedNodes: Sendable {
 
     /// The number of nodes that are ready once they are simulated.
     public var readyCount: Int {
-        originals.values.count { node in !node.conditions.contains { $0.type == "Ready" && $0.status != "True" } }
+        originals.values.count { $0.conditions.find("Ready")?.isTrue ?? true }
     }
 
     public mutating func add(_ node: CoreV1.Node) {
@@ -59,7 +59,7 @@ public struct CopiedNodes: Sendable {
     /// is deleted, or an annotation scripts it.
     func leavesAlone(_ pod: CoreV1.Pod) -> Bool {
         guard !pods.isEmpty, let copied = pods[pod.metadata.uid] else { return false }
-        return copied == PodState(pod) && pod.metadata.deletionTimestamp == nil
+        return copied == PodState(pod) && !pod.metadata.isBeingDeleted
             && !pod.metadata.annotations.keys.contains { $0.hasPrefix(SimulatedPod.annotationPrefix) }
     }
 }

@@ -96,9 +96,6 @@ final class NodeTable: Sendable {
 }
 
 extension CoreV1.Node {
-    /// Tells the API server that a node has no kubelet.
-    static let simulatedAnnotation = "simulated.martlet.dev/node"
-
     /// The provider ID with which a simulated node registers.
     static func simulatedProviderID(_ name: String) -> String { "simulated://\(name)" }
 

@@ -145,8 +145,8 @@ extension NodeLocation {
         if original == nil { setProperties(shape, &status) }
         if isCreated { addMissingProperties(shape, &status) }
         for (type, value, reason, message) in Self.health {
-            let old = before.conditions.first { $0.type == type }
-            let given = isFailing && type == "Ready" ? Self.notReady : original?.conditions.first { $0.type == type }
+            let old = before.conditions.find(type)
+            let given = isFailing && type == "Ready" ? Self.notReady : original?.conditions.find(type)
             let condition = CoreV1.NodeCondition {
                 $0.type = type
                 $0.status = given?.status ?? value
@@ -184,7 +184,7 @@ extension NodeLocation {
 
     /// Whether a report would change nothing but the time of the heartbeat.
     func has(_ status: CoreV1.NodeStatus, _ shape: NodeTemplate, isFailing: Bool) -> Bool {
-        guard let heard = status.conditions.first(where: { $0.type == "Ready" })?.lastHeartbeatTime else {
+        guard let heard = status.readyCondition?.lastHeartbeatTime else {
             return false
         }
         return self.status(shape, before: status, isFailing: isFailing, now: heard) == status

@@ -22,7 +22,7 @@ struct PodEvents {
             note.host = after.spec.nodeName
             notes.append(note)
         }
-        let isStopped = after.metadata.deletionTimestamp != nil || status.reason == SimulatedPod.deadlineExceeded
+        let isStopped = after.metadata.isBeingDeleted || status.reason == SimulatedPod.deadlineExceeded
         let known = before.status.containerStatuses.byName
         for container in status.containerStatuses {
             notes += self.notes(from: known[container.name], to: container, index, isStopped: isStopped)

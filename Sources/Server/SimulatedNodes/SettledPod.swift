@@ -13,9 +13,7 @@ struct SettledPod: Sendable {
     ///
     /// - Parameter pause: The time from the write until the next step.
     init?(_ written: SimulatedPod, resourceVersion: String, pause: Duration?) {
-        let isReady: Bool = written.pod.status.conditions.contains {
-            $0.type == "ContainersReady" && $0.status == "True"
-        }
+        let isReady: Bool = written.pod.status.conditions.isTrue("ContainersReady")
         guard isReady, !written.mayBeResized else { return nil }
         self.resourceVersion = resourceVersion
         due = pause.map { written.now + $0 }

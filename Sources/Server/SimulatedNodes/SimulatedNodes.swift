@@ -202,7 +202,7 @@ public final class SimulatedNodes: Sendable {
     private func address(of pod: CoreV1.Pod, _ node: SimulatedNode) -> String? {
         let place = node.place
         if pod.spec.hostNetwork { return place.hostIP }
-        if pod.hasEnded || pod.metadata.deletionTimestamp != nil, !pod.status.podIP.isEmpty {
+        if pod.hasEnded || pod.metadata.isBeingDeleted, !pod.status.podIP.isEmpty {
             return pod.status.podIP
         }
         // A pod keeps its address, whoever assigned it, so that two processes never overwrite each other's.
@@ -337,10 +337,6 @@ public final class SimulatedNodes: Sendable {
 extension CoreV1.Node {
     /// Whether nothing about the node concerns the ``NodeTable``.
     fileprivate var isOrdinary: Bool { !asksForAdoption && NodeFailure(self) == nil && !isMarkedLost }
-}
-
-extension CoreV1.Pod {
-    fileprivate var hasEnded: Bool { status.hasEnded }
 }
 
 extension APIError {

@@ -81,7 +81,7 @@ extension SimulatedPod {
             guard let condition = byType[type]?.first else {
                 return "corresponding condition of pod readiness gate \"\(type)\" does not exist."
             }
-            if condition.status == "True" { return nil }
+            if condition.isTrue { return nil }
             return "the status of pod readiness gate \"\(type)\" is not \"True\", but \(condition.status.prefix(64))"
         }
     }

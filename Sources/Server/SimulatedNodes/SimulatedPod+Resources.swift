@@ -17,7 +17,7 @@ extension SimulatedPod {
     /// Whether the pod may ask for other amounts than its containers have. Each change of the spec raises the generation.
     var mayBeResized: Bool {
         let status = pod.status
-        return status.resources != nil && pod.metadata.deletionTimestamp == nil
+        return status.resources != nil && !pod.metadata.isBeingDeleted
             && (status.observedGeneration != pod.metadata.generation
                 || status.conditions.contains { ResizeCondition.all.contains($0.type) })
     }
@@ -145,7 +145,7 @@ extension SimulatedPod {
 
     /// Whether the pod is new and no scheduler has checked that it fits.
     var needsAdmission: Bool {
-        pod.status.startTime == nil && !pod.status.hasEnded && pod.metadata.deletionTimestamp == nil
+        pod.status.startTime == nil && !pod.status.hasEnded && !pod.metadata.isBeingDeleted
             && !pod.status.isScheduled
     }
 
@@ -198,7 +198,7 @@ enum ResizeCondition {
     static func note(before: CoreV1.Pod, after: CoreV1.Pod) -> EventNote? {
         let old = before.status.conditions.filter { all.contains($0.type) }
         let new = after.status.conditions.filter { all.contains($0.type) }
-        if old.map(key) == new.map(key) || after.status.hasEnded || after.metadata.deletionTimestamp != nil {
+        if old.map(key) == new.map(key) || after.status.hasEnded || after.metadata.isBeingDeleted {
             return nil
         }
         let reference = CoreV1.ObjectReference(to: after.tree)

@@ -66,7 +66,7 @@ struct SimulatedPod: Sendable {
     }
 
     func step() -> Step {
-        if pod.metadata.deletionTimestamp != nil { return end() }
+        if pod.metadata.isBeingDeleted { return end() }
         if pod.status.hasEnded { return .rest(nil) }
         if let refusal = refusal() { return .report(refusal, then: nil) }
         var status = begun()
@@ -372,7 +372,7 @@ struct SimulatedPod: Sendable {
     private var isTask: Bool {
         guard restartPolicy != "Always" else { return false }
         let metadata = pod.metadata
-        return metadata.ownerReferences.contains { $0.controller == true && $0.kind == "Job" }
+        return metadata.controllerReference?.kind == "Job"
             || metadata.annotation("helm.sh/hook") != nil || metadata.name.hasPrefix("recycler-for-")
             || metadata.annotation("argocd.argoproj.io/hook") != nil || pod.spec.containers.contains(where: \.stdinOnce)
     }
@@ -417,9 +417,6 @@ extension CoreV1.Container {
 }
 
 extension CoreV1.PodStatus {
-    /// Whether all containers have stopped permanently.
-    var hasEnded: Bool { phase == "Succeeded" || phase == "Failed" }
-
     /// Whether a scheduler has checked that the pod fits its node, or the node has admitted it.
     var isScheduled: Bool { conditions.contains { $0.type == "PodScheduled" } }
 

@@ -17,7 +17,7 @@ public struct PodAmounts: Sendable {
         let all =
             pod.status.containerStatuses + pod.status.initContainerStatuses.filter { sidecars.contains($0.name) }
         statuses = Dictionary(all.filter { $0.resources != nil }.map { ($0.name, $0) }) { $1 }
-        isInfeasible = pod.status.conditions.first { $0.type == "PodResizePending" }?.reason == "Infeasible"
+        isInfeasible = pod.status.conditions.find("PodResizePending")?.reason == "Infeasible"
     }
 
     /// The amounts that a spec asks for, whatever its pod has now.

@@ -12,12 +12,31 @@ public protocol StatusCondition: MessageView {
 
 extension ApiextensionsV1.CustomResourceDefinitionCondition: StatusCondition {}
 extension ApiregistrationV1.APIServiceCondition: StatusCondition {}
+extension AppsV1.DeploymentCondition: StatusCondition {}
+extension AppsV1.ReplicaSetCondition: StatusCondition {}
 extension AutoscalingV2.HorizontalPodAutoscalerCondition: StatusCondition {}
+extension BatchV1.JobCondition: StatusCondition {}
+extension CertificatesV1.CertificateSigningRequestCondition: StatusCondition {}
 extension CoreV1.NamespaceCondition: StatusCondition {}
+extension CoreV1.NodeCondition: StatusCondition {}
 extension CoreV1.PodCondition: StatusCondition {}
+extension FlowcontrolV1.FlowSchemaCondition: StatusCondition {}
 extension MetaV1.Condition: StatusCondition {}
 
+extension StatusCondition {
+    @inlinable public var isTrue: Bool { status == "True" }
+}
+
 extension Array where Element: StatusCondition {
+    /// The condition of a type. If there are several, the first one counts.
+    @inlinable public func find(_ type: String) -> Element? { first { $0.type == type } }
+
+    @inlinable public func isTrue(_ type: String) -> Bool { find(type)?.isTrue ?? false }
+
+    /// The first condition of a type that is true, even if an earlier one of that type is not. Kubernetes reads the
+    /// conditions of Jobs and certificate signing requests in this way, and so do its tables.
+    @inlinable public func findTrue(_ type: String) -> Element? { first { $0.type == type && $0.isTrue } }
+
     /// Sets the condition of a type, or adds it. The time of its last transition changes only with its status.
     ///
     /// - Returns: The index of the condition.

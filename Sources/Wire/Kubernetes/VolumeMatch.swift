@@ -28,7 +28,7 @@ extension CoreV1.PersistentVolumeClaim {
 
     /// Why the claim cannot be bound to the volume that it names; nil if it can.
     public func mismatch(with volume: CoreV1.PersistentVolume) -> String? {
-        if volume.metadata.deletionTimestamp != nil {
+        if volume.metadata.isBeingDeleted {
             return "the volume is marked for deletion \"\(volume.metadata.name)\""
         }
         if volume.capacity.compare(requestedStorage) < 0 { return "requested PV is too small" }
@@ -55,7 +55,7 @@ extension CoreV1.PersistentVolume {
     }
 
     fileprivate func fits(_ claim: CoreV1.PersistentVolumeClaim) -> Bool {
-        metadata.deletionTimestamp == nil && capacity.compare(claim.requestedStorage) >= 0
+        !metadata.isBeingDeleted && capacity.compare(claim.requestedStorage) >= 0
             && hasMode(of: claim) && hasAttributesClass(of: claim) && hasAccessModes(of: claim)
     }
 

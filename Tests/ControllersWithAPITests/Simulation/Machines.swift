@@ -45,7 +45,7 @@ struct Machines {
             try await unlessOutdated { _ = try await api.admin.updateStatus(node) }
         }
         if renewsLeases { try await renewLeases(of: nodes.map(\.metadata.name)) }
-        return nodes.filter { $0.condition("Ready")?.status != "True" }.map(\.metadata.name)
+        return nodes.filter { $0.status.readyCondition?.status != "True" }.map(\.metadata.name)
     }
 
     private func renewLeases(of nodes: [String]) async throws {

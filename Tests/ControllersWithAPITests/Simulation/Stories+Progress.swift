@@ -77,7 +77,7 @@ extension Story {
                 }
             },
             .pause(seconds: 60), .endObstacle,
-            Step { try await $0.all(BatchV1.Job.self).first?.status.trueCondition("Failed") != nil },
+            Step { try await $0.all(BatchV1.Job.self).first?.status.conditions.findTrue("Failed") != nil },
         ])
 
     /// The writes are accepted and change nothing, so no watch wakes their controllers.
@@ -282,7 +282,7 @@ extension Story {
             Step { try await $0.running().count == 1 }, silence("n7"),
             // Its last renewal can be older than the step.
             Step(seconds: 30...65) {
-                try await $0.api.find(CoreV1.Node.self, "n7")?.condition("Ready")?.status == "Unknown"
+                try await $0.api.find(CoreV1.Node.self, "n7")?.status.readyCondition?.status == "Unknown"
             },
             // Another node may have the zone's turn.
             Step(seconds: 60...85) { try await $0.running().isEmpty },

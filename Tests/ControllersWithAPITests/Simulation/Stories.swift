@@ -147,7 +147,7 @@ extension Story {
                 try await scene.create(object("batch/v1", "Job", "j", "spec: {\(jobSpec(labels: "ends: soon"))}"))
                 return true
             },
-            Step { try await $0.all(BatchV1.Job.self).first?.status.trueCondition("Complete") != nil },
+            Step { try await $0.all(BatchV1.Job.self).first?.status.conditions.findTrue("Complete") != nil },
             Step { try await $0.all(CoreV1.Pod.self).allSatisfy { $0.metadata.label("old") == nil } },
         ])
 

@@ -16,7 +16,7 @@ struct RandomSituation {
         for number in 0..<number(16) {
             var pod = makePod("old-\(number)")
             pod.nodeName = "node-\(self.number(nodeCount))"
-            pod.isTerminating = chance(8)
+            pod.isBeingDeleted = chance(8)
             reference.pods.append(pod)
         }
         for number in 0..<3 { pods.append(makePod("new-\(number)")) }

@@ -72,7 +72,7 @@ struct ReferenceScheduler {
     private func count(_ selector: LabelSelector?, _ namespace: String, on node: NodeDescription) -> Int {
         guard let selector, !selector.requirements.isEmpty else { return 0 }
         return pods(on: node).count {
-            !$0.isTerminating && $0.name.namespace == namespace && selector.accepts($0.labels)
+            !$0.isBeingDeleted && $0.name.namespace == namespace && selector.accepts($0.labels)
         }
     }
 
@@ -236,7 +236,7 @@ struct ReferenceScheduler {
                 // The pods of a controller match its selector.
                 count = { _, node in
                     self.pods(on: node).count {
-                        !$0.isTerminating && $0.owner == pod.owner && $0.name.namespace == pod.name.namespace
+                        !$0.isBeingDeleted && $0.owner == pod.owner && $0.name.namespace == pod.name.namespace
                     }
                 }
             }

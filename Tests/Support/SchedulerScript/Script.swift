@@ -271,7 +271,7 @@ struct Words {
             mayPreempt: !says("never-preempts"),
             createdAtSeconds: try amount("created") ?? 0, startedAtSeconds: try amount("started"),
             nominatedNode: all("nominated").last, isGated: says("gated"),
-            isTerminating: says("terminating") || says("preempted"),
+            isBeingDeleted: says("terminating") || says("preempted"),
             isPreempted: says("preempted"), isFinished: says("finished"), demand: demand,
             requests: PodRequests(containers: [container]), hostPorts: try ports(),
             owner: all("owner").last, isReplica: says("replica"),

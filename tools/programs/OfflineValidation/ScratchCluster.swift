@@ -187,8 +187,8 @@ final class ScratchCluster {
         definition.spec.conversion = nil
         registry.resources.serve(definition)
         definitions[name] = definition
-        guard let conflict = definition.status.conditions.first(where: { $0.type == "NamesAccepted" }),
-            conflict.status != "True"
+        guard let conflict = definition.status.conditions.find("NamesAccepted"),
+            !conflict.isTrue
         else { return }
         throw .invalid(
             GroupKind(group: definition.tree.type.group, kind: definition.tree.type.kind), name,

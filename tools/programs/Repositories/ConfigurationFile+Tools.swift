@@ -19,10 +19,6 @@ extension ConfigurationFile {
 }
 
 extension Value {
-    var asMap: ValueMap? { if case .map(let map) = self { map } else { nil } }
-    var asList: [Value]? { if case .list(let list) = self { list } else { nil } }
-    var asString: String? { if case .string(let text) = self { text } else { nil } }
-
     /// A string, a number or a Boolean as text.
     var scalarText: String? {
         switch self {

@@ -13,7 +13,7 @@ struct KubeconfigContext {
     init(_ kubeconfig: Value) {
         var entries: [String: Value] = [:]
         for (list, key) in Self.lists {
-            let content = kubeconfig.map[list]?.list.first?.map[key] ?? .map(ValueMap())
+            let content = kubeconfig.items(list).first?.asMap?[key] ?? .map(ValueMap())
             entries[list] = .map(ValueMap([("name", .string(Self.name)), (key, content)]))
         }
         let names: [(key: String, value: Value)] = [("cluster", .string(Self.name)), ("user", .string(Self.name))]
@@ -24,10 +24,10 @@ struct KubeconfigContext {
 
     /// Returns a file's content with the context, which becomes the current one. Replaces entries of the same name.
     func added(to file: Value) -> Value {
-        var root = file.map
+        var root = file.asMap ?? ValueMap()
         if root.isEmpty { root = ValueMap([("apiVersion", .string("v1")), ("kind", .string("Config"))]) }
         for (list, _) in Self.lists {
-            let others = (root[list]?.list ?? []).filter { !Self.isOurs($0) }
+            let others = (root[list]?.asList ?? []).filter { !Self.isOurs($0) }
             root[list] = .list(others + [entries[list] ?? .null])
         }
         root["current-context"] = .string(Self.name)
@@ -39,37 +39,23 @@ struct KubeconfigContext {
     ///
     /// - Parameter original: The content before the context was added, for the current context.
     func removed(from file: Value, original: Value) -> Value? {
-        var root = file.map
-        let own = root["clusters"]?.list.first(where: Self.isOurs)
+        var root = file.asMap ?? ValueMap()
+        let own = file.items("clusters").first(where: Self.isOurs)
         guard Self.server(of: own) == server else { return file }
         var isEmpty = true
         for (list, _) in Self.lists {
-            let others = (root[list]?.list ?? []).filter { !Self.isOurs($0) }
+            let others = (root[list]?.asList ?? []).filter { !Self.isOurs($0) }
             isEmpty = isEmpty && others.isEmpty
             root[list] = .list(others)
         }
         if root["current-context"] == .string(Self.name) {
-            let earlier = original.map["current-context"]
+            let earlier = original.asMap?["current-context"]
             root["current-context"] = earlier == .string(Self.name) ? .string("") : earlier ?? .string("")
         }
-        return isEmpty && original.map.isEmpty ? nil : .map(root)
+        return isEmpty && (original.asMap?.isEmpty ?? true) ? nil : .map(root)
     }
 
-    private static func isOurs(_ entry: Value) -> Bool { entry.map["name"] == .string(name) }
+    private static func isOurs(_ entry: Value) -> Bool { entry.text("name") == name }
 
-    private static func server(of cluster: Value?) -> Value? { cluster?.map["cluster"]?.map["server"] }
-}
-
-extension Value {
-    /// The entries of a map; none of another value.
-    fileprivate var map: ValueMap {
-        guard case .map(let map) = self else { return ValueMap() }
-        return map
-    }
-
-    /// The elements of a list; none of another value.
-    fileprivate var list: [Value] {
-        guard case .list(let list) = self else { return [] }
-        return list
-    }
+    private static func server(of cluster: Value?) -> Value? { cluster?.member(at: ["cluster", "server"]) }
 }

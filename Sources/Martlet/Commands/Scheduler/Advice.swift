@@ -72,7 +72,7 @@ struct Advice {
         let pods: [PodName: CoreV1.Pod] = Dictionary(
             read.objects.compactMap(CoreV1.Pod.init).map { (PodName($0.metadata.namespace, $0.metadata.name), $0) },
             uniquingKeysWith: { $1 }
-        ).filter { !["Succeeded", "Failed"].contains($0.value.status.phase) }
+        ).filter { !$0.value.hasEnded }
         runningPods = pods.values.count { !$0.spec.nodeName.isEmpty }
         idleNodes = simulator.idleNodeCount
         gaps = read.gaps
@@ -94,8 +94,8 @@ struct Advice {
         var indices: [[String]: Int] = [:]
         for outcome in best.plan.pods where outcome.from.isEmpty {
             let name = PodName(outcome.namespace, outcome.name)
-            guard let pod = pods[name], pod.metadata.deletionTimestamp == nil else { continue }
-            let owner: String = pod.metadata.ownerReferences.first { $0.controller == true }?.uid ?? "\(name)"
+            guard let pod = pods[name], !pod.metadata.isBeingDeleted else { continue }
+            let owner: String = pod.metadata.controllerReference?.uid ?? "\(name)"
             let key: [String] = [owner, outcome.message, "\(evictions["\(name)"] != nil)"]
             if let index = indices[key] {
                 groups[index].names.append(name)

@@ -50,7 +50,7 @@ struct ObjectChange {
             func below(_ part: (ValueMap) -> Value?) -> [Owner] {
                 // Without parts, it owns the whole value.
                 owners.compactMap { owner in
-                    owner.fields.isEmpty ? owner : part(owner.fields)?.members.map { (owner.name, $0, owner.depth + 1) }
+                    owner.fields.isEmpty ? owner : part(owner.fields)?.asMap.map { (owner.name, $0, owner.depth + 1) }
                 }
             }
             switch value {
@@ -59,7 +59,7 @@ struct ObjectChange {
                 for entry in map.entries {
                     visit(entry.value, at: path + step(to: entry.key), below { $0["f:" + entry.key] })
                 }
-            case .list(let items) where items.contains { $0.members != nil }:
+            case .list(let items) where items.contains { $0.asMap != nil }:
                 for (item, step) in zip(items, steps(to: items)) {
                     visit(item, at: path + step, below { $0.entries.first { item.hasKey($0.key) }?.value })
                 }
@@ -73,11 +73,11 @@ struct ObjectChange {
         }
         // What this program has written as JSON, it can read.
         let root: Value = (try? Value(json: Value.message(object).json)) ?? .null
-        guard case .list(let entries) = root.members?["metadata"]?.members?["managedFields"] ?? .list([]) else {
+        guard case .list(let entries) = root.asMap?["metadata"]?.asMap?["managedFields"] ?? .list([]) else {
             return [:]
         }
         let owners: [Owner] = entries.compactMap {
-            guard case .string(let name)? = $0.members?["manager"], let fields = $0.members?["fieldsV1"]?.members else {
+            guard case .string(let name)? = $0.asMap?["manager"], let fields = $0.asMap?["fieldsV1"]?.asMap else {
                 return nil
             }
             return fields.isEmpty ? nil : (name, fields, 0)
@@ -95,7 +95,7 @@ struct ObjectChange {
     private static func steps(to items: [Value]) -> [String] {
         for key in ["name", "type"] {
             let steps: [String] = items.compactMap {
-                guard case .string(let text)? = $0.members?[key] else { return nil }
+                guard case .string(let text)? = $0.asMap?[key] else { return nil }
                 return "[\(key)=\(JSONFields.quoted(text))]"
             }
             if Set(steps).count == items.count { return steps }
@@ -105,13 +105,11 @@ struct ObjectChange {
 }
 
 extension Value {
-    fileprivate var members: ValueMap? { if case .map(let map) = self { map } else { nil } }
-
     /// Whether a step of `fieldsV1`, such as `k:{"name":"main"}`, leads to this item.
     fileprivate func hasKey(_ step: String) -> Bool {
-        guard step.hasPrefix("k:"), let key = (try? Value(json: Array(step.utf8.dropFirst(2))))?.members else {
+        guard step.hasPrefix("k:"), let key = (try? Value(json: Array(step.utf8.dropFirst(2))))?.asMap else {
             return false
         }
-        return key.entries.allSatisfy { members?[$0.key] == $0.value }
+        return key.entries.allSatisfy { asMap?[$0.key] == $0.value }
     }
 }

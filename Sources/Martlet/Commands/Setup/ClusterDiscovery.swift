@@ -34,7 +34,7 @@ struct ClusterDiscovery: Sendable {
             return DiscoveredCluster(
                 given: server, command: command, pods: networking.text("podSubnet"),
                 services: networking.text("serviceSubnet"),
-                readyNodes: nodes.filter { $0.status.conditions.contains { $0.type == "Ready" && $0.status == "True" } }
+                readyNodes: nodes.filter(\.isReady)
                     .map(\.metadata.name))
         }
     }

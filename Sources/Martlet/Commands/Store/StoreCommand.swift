@@ -204,8 +204,7 @@ struct StoreResponse {
 
     /// Returns a field as text; empty if it does not exist.
     subscript(name: String) -> String {
-        guard case .map(let map) = value else { return "" }
-        switch map[name] {
+        switch value.field(name) {
         case .string(let text): return text
         case .int(let number): return "\(number)"
         case .bool(let flag): return "\(flag)"
@@ -214,7 +213,6 @@ struct StoreResponse {
     }
 
     func list(_ name: String) -> [StoreResponse] {
-        guard case .map(let map) = value, case .list(let items) = map[name] else { return [] }
-        return items.map { StoreResponse($0) }
+        value.items(name).map { StoreResponse($0) }
     }
 }

@@ -22,7 +22,7 @@ extension BuiltInObject {
                 }
             },
             reviseStatus: { stored in
-                guard stored.spec.cidrs == cidrs, stored.metadata.deletionTimestamp == nil,
+                guard stored.spec.cidrs == cidrs, !stored.metadata.isBeingDeleted,
                     !stored.status.conditions.contains(where: { $0.type == "Ready" })
                 else { return }
                 stored.status.conditions.append(

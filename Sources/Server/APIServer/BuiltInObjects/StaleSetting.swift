@@ -85,10 +85,8 @@ extension Value {
         var found = self
         for name in path {
             if case .list(let items) = found { found = items.first ?? .null }
-            guard case .map(let map) = found else { return "" }
-            found = map[name] ?? .null
+            found = found.field(name)
         }
-        guard case .string(let text) = found else { return "" }
-        return text
+        return found.asString ?? ""
     }
 }

@@ -16,7 +16,7 @@ extension AuditPolicy {
     /// - Throws: All that is wrong with it, with Kubernetes' messages.
     public init(_ document: Value) throws(AuditPolicyError) {
         guard case .map(let fields) = document else { throw AuditPolicyError(description: "takes a Policy") }
-        let (version, kind) = (fields["apiVersion"]?.text ?? "", fields["kind"]?.text ?? "")
+        let (version, kind) = (fields["apiVersion"]?.asString ?? "", fields["kind"]?.asString ?? "")
         guard version == "audit.k8s.io/v1", kind == "Policy" || kind.isEmpty else {
             throw AuditPolicyError(
                 description: "no kind \(kind.quoted) is registered for version \(version.quoted); "
@@ -179,10 +179,6 @@ private struct PolicyReader {
     private mutating func refuse(_ path: String, _ value: String, _ why: String) {
         problems.append("\(path): Invalid value: \(value): \(why)")
     }
-}
-
-extension Value {
-    fileprivate var text: String? { if case .string(let text) = self { text } else { nil } }
 }
 
 extension [String] {

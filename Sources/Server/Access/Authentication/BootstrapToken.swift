@@ -25,7 +25,7 @@ public struct BootstrapToken: Hashable, Sendable {
         func text(_ key: String) -> String { String(decoding: stored.data[key] ?? [], as: UTF8.self) }
         id = text("token-id")
         secret = text("token-secret")
-        guard stored.type == Self.secretType, stored.metadata.deletionTimestamp == nil, Self.isPart(id, count: 6),
+        guard stored.type == Self.secretType, !stored.metadata.isBeingDeleted, Self.isPart(id, count: 6),
             !secret.isEmpty, stored.metadata.name == Self.namePrefix + id
         else { return nil }
         authenticates = text("usage-bootstrap-authentication") == "true"

@@ -108,10 +108,7 @@ extension ServiceAccountClaims.Reference {
 }
 
 extension ValueMap {
-    fileprivate func text(_ key: String) -> String? {
-        guard case .string(let text)? = self[key], !text.isEmpty else { return nil }
-        return text
-    }
+    fileprivate func text(_ key: String) -> String? { Value.map(self).text(key) }
 
     fileprivate func reference(_ key: String) -> ServiceAccountClaims.Reference? {
         guard case .map(let map)? = self[key], let name = map.text("name") else { return nil }

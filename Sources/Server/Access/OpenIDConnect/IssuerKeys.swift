@@ -97,6 +97,6 @@ public struct IssuerError: Error, Equatable, CustomStringConvertible {
 extension ValueMap {
     /// A text; empty if there is none of this name.
     fileprivate func text(_ name: String) -> String {
-        if case .string(let text)? = self[name] { text } else { "" }
+        self[name]?.asString ?? ""
     }
 }

@@ -189,7 +189,7 @@ package struct Undelete {
         guard !restored.isEmpty else { return }
         try await Task.sleep(for: .seconds(1))
         let live = try await client.live(restored)
-        for key in restored where live[key]?.isTerminating ?? true {
+        for key in restored where live[key]?.isBeingDeleted ?? true {
             // Finished Jobs expire.
             let outcome =
                 plan.owners(of: key).isEmpty || key.collection == "batch/jobs"

@@ -145,7 +145,7 @@ struct UndeletePlan: Sendable {
     func lostOwners(of key: EntryKey) -> [EntryKey] {
         owners(of: key).filter { owner in
             guard let live = objects[owner]?.live else { return !isComing(owner) }
-            return live.isTerminating || !(isOriginal(owner) || getsNewUID(owner))
+            return live.isBeingDeleted || !(isOriginal(owner) || getsNewUID(owner))
         }
     }
 
@@ -158,7 +158,7 @@ struct UndeletePlan: Sendable {
                 ? UndeleteOutcome(.skipped, "the cluster maintains this object by itself") : UndeleteOutcome(.transient)
         }
         if let live = object.live {
-            if live.isTerminating {
+            if live.isBeingDeleted {
                 return UndeleteOutcome(.failed, "it is still being deleted: wait until it is gone")
             }
             let isOther = object.saved != nil && !isOriginal(key) && !getsNewUID(key)
@@ -172,7 +172,7 @@ struct UndeletePlan: Sendable {
     private func obstacle(of key: EntryKey) -> UndeleteOutcome? {
         for needed in key.containers + (account(of: key).map { [$0] } ?? []) where !isComing(needed) {
             guard let live = objects[needed]?.live else { return missing(needed) }
-            if live.isTerminating {
+            if live.isBeingDeleted {
                 return UndeleteOutcome(.failed, "\(needed.text) is still being deleted: wait until it is gone")
             }
         }
@@ -218,7 +218,7 @@ struct UndeletePlan: Sendable {
                 .skipped,
                 "the data is gone with \(volume.text), whose reclaim policy was not Retain: create a new claim")
         }
-        if live.isTerminating { return UndeleteOutcome(.failed, "\(volume.text) is being deleted") }
+        if live.isBeingDeleted { return UndeleteOutcome(.failed, "\(volume.text) is being deleted") }
         guard case .volume(let claim, let uid, _)? = live.detail, !claim.isEmpty, uid != objects[key]?.saved?.uid else {
             return nil
         }

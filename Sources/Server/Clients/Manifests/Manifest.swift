@@ -51,7 +51,7 @@ package struct Manifest: Sendable {
 
     /// The object as a tree without a schema; nil if it is too large or cannot be decoded, which the server reports.
     package var content: ValueMap? {
-        do { return if case .map(let object) = try Value(json: json()) { object } else { nil } } catch { return nil }
+        do { return try Value(json: json()).asMap } catch { return nil }
     }
 
     /// Returns the manifest without these fields of its metadata.

@@ -9,24 +9,22 @@ extension ValueMap {
 
     /// Empty if the value is absent or not a string.
     package func text(_ path: String...) -> String {
-        if case .string(let text)? = value(at: path[...]) { text } else { "" }
+        value(at: path[...])?.asString ?? ""
     }
 
     /// Empty if the value is absent or not a map.
     package func map(_ path: String...) -> ValueMap {
-        if case .map(let map)? = value(at: path[...]) { map } else { ValueMap() }
+        value(at: path[...])?.asMap ?? ValueMap()
     }
 
     /// Returns the maps in a list.
     package func maps(_ path: String...) -> [ValueMap] {
-        guard case .list(let list)? = value(at: path[...]) else { return [] }
-        return list.compactMap { if case .map(let map) = $0 { map } else { nil } }
+        value(at: path[...])?.asList?.compactMap(\.asMap) ?? []
     }
 
     /// Returns the strings in a list.
     package func texts(_ path: String...) -> [String] {
-        guard case .list(let list)? = value(at: path[...]) else { return [] }
-        return list.compactMap { if case .string(let text) = $0 { text } else { nil } }
+        value(at: path[...])?.asList?.compactMap(\.asString) ?? []
     }
 
     /// Removes keys from the map below `path`, and the map if that leaves it empty.
@@ -36,12 +34,7 @@ extension ValueMap {
         set(map.isEmpty ? nil : .map(map), at: path[...])
     }
 
-    private func value(at path: ArraySlice<String>) -> Value? {
-        guard let key = path.first else { return .map(self) }
-        guard path.count > 1 else { return self[key] }
-        guard case .map(let inner)? = self[key] else { return nil }
-        return inner.value(at: path.dropFirst())
-    }
+    private func value(at path: ArraySlice<String>) -> Value? { Value.map(self).member(at: path) }
 
     private mutating func set(_ value: Value?, at path: ArraySlice<String>) {
         guard let key = path.first else { return }

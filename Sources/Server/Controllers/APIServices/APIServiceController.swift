@@ -58,7 +58,7 @@ public struct APIServiceController: Sendable {
             let condition = await check(service)
             if let updated = service.with(condition, now: time.now) { _ = try await client.updateStatus(updated) }
             guard service.spec.service != nil else { return .done }
-            return .requeue(after: condition.status == "True" ? Self.interval : Self.retryInterval)
+            return .requeue(after: condition.isTrue ? Self.interval : Self.retryInterval)
         } catch {
             if error.isNotFound { return .done }
             if !error.isConflict, !Task.isCancelled {

@@ -285,7 +285,7 @@ private struct AttachmentState: Equatable {
     init(_ node: CoreV1.Node) {
         waits = node.waitsForAttachments
         (inUse, attached) = (node.status.volumesInUse, node.status.volumesAttached.map(\.name))
-        isReady = node.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
+        isReady = node.isReady
         taints = node.spec.taints.map(\.key)
     }
 }

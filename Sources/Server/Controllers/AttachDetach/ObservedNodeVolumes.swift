@@ -121,7 +121,7 @@ struct ObservedNodeVolumes: Sendable {
         let isOutOfService = node?.spec.taints.contains { $0.key == "node.kubernetes.io/out-of-service" } ?? false
         guard isInUse, !isOutOfService else { return nil }
         let left = Self.releaseWait - (now - (unusedSince[attachment.metadata.name] ?? now))
-        let isHealthy = node?.status.conditions.contains { $0.type == "Ready" && $0.status == "True" } ?? false
+        let isHealthy = node?.isReady ?? false
         // A healthy node releases the volume by itself, and its status says so.
         return isHealthy || !forcesDetach ? max(left, Self.releaseWait) : left > .zero ? left : nil
     }

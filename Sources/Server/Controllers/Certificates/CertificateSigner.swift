@@ -39,7 +39,8 @@ public struct CertificateSigner: Controller {
         _ request: CertificatesV1.CertificateSigningRequest, _ authority: CertificateAuthority,
         longest: Duration, now: Timestamp
     ) throws(PKIError) -> Write? {
-        guard request.isTrue("Approved"), !request.isTrue("Failed"), request.status.certificate.isEmpty,
+        guard request.status.conditions.findTrue("Approved") != nil,
+            request.status.conditions.findTrue("Failed") == nil, request.status.certificate.isEmpty,
             let signer = Signer(rawValue: request.spec.signerName)
         else { return nil }
         var answered = request

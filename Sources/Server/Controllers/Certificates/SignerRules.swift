@@ -81,10 +81,6 @@ extension CertificateRequest.AlternativeName {
 }
 
 extension CertificatesV1.CertificateSigningRequest {
-    func isTrue(_ type: String) -> Bool {
-        status.conditions.contains { $0.type == type && $0.status == "True" }
-    }
-
     /// Whether somebody has approved or denied the request.
     var isDecided: Bool { status.conditions.contains { ["Approved", "Denied"].contains($0.type) } }
 }

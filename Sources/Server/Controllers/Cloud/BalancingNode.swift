@@ -19,7 +19,7 @@ package struct BalancingNode: Equatable, Sendable {
         name = node.metadata.name
         addresses = node.status.addresses.filter { ["InternalIP", "ExternalIP"].contains($0.type) }
             .compactMap { IPAddress($0.address) }.filter(\.isGlobalUnicast).map(\.description)
-        isReady = node.condition("Ready")?.status == "True"
+        isReady = node.isReady
         let reported: [String] =
             node.metadata.annotation(Self.portsAnnotation)?.split(separator: ",").map(String.init) ?? []
         takenPorts = Self.reservedPorts.union(reported + ["\(node.status.daemonEndpoints.kubeletEndpoint.port)/TCP"])

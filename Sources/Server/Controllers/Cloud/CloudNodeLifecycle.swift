@@ -52,7 +52,6 @@ public struct CloudNodeLifecycle: Controller {
 }
 
 extension CoreV1.Node {
-    fileprivate var isReady: Bool { condition("Ready")?.status == "True" }
     fileprivate var isMarkedShutDown: Bool { spec.taints.contains(where: \.isOfShutdown) }
 }
 

@@ -83,10 +83,6 @@ public final class LocalCloud: CloudProvider {
     }
 }
 
-extension CoreV1.Node {
-    var isSimulated: Bool { metadata.annotation("simulated.martlet.dev/node") == "true" }
-}
-
 enum TopologyLabel {
     static let zone = "topology.kubernetes.io/zone"
     static let region = "topology.kubernetes.io/region"

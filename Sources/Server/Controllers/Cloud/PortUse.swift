@@ -20,7 +20,7 @@ extension CoreV1.ServicePort {
 
 extension CoreV1.Service {
     var nodeAddressesCondition: MetaV1.Condition? {
-        status.conditions.first { $0.type == NodeLoadBalancer.conditionType }
+        status.conditions.find(NodeLoadBalancer.conditionType)
     }
 
     /// False if another controller has given it an address.

@@ -70,7 +70,7 @@ public struct RouteController: Controller {
     /// Returns the condition that the node needs; nil if it says so already.
     static func condition(_ node: CoreV1.Node, hasRoutes: Bool, now: Timestamp) -> CoreV1.NodeCondition? {
         let status = hasRoutes ? "False" : "True"
-        guard node.condition("NetworkUnavailable")?.status != status else { return nil }
+        guard node.status.conditions.find("NetworkUnavailable")?.status != status else { return nil }
         return CoreV1.NodeCondition {
             ($0.type, $0.status) = ("NetworkUnavailable", status)
             $0.reason = hasRoutes ? "RouteCreated" : "NoRouteCreated"

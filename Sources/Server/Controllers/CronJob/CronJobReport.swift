@@ -61,7 +61,7 @@ extension ObservedCronJob {
 extension BatchV1.Job {
     /// `Complete` or `Failed`; nil if the Job has not ended.
     fileprivate var endCondition: String? {
-        ["Complete", "Failed"].first { status.trueCondition($0) != nil }
+        ["Complete", "Failed"].first { status.conditions.findTrue($0) != nil }
     }
 }
 
@@ -80,7 +80,7 @@ extension BatchV1.CronJob {
 
 extension BatchV1.CronJobStatus {
     fileprivate mutating func recordSuccess(of job: BatchV1.Job) {
-        guard job.status.trueCondition("Complete") != nil, let end = job.status.completionTime,
+        guard job.status.conditions.findTrue("Complete") != nil, let end = job.status.completionTime,
             lastSuccessfulTime.map({ $0 < end }) ?? true
         else { return }
         lastSuccessfulTime = end

@@ -122,7 +122,7 @@ struct ObservedCronJob: Sendable {
     var outdatedJobs: [BatchV1.Job] {
         func outdated(_ condition: String, _ limit: Int?) -> [BatchV1.Job] {
             let ended = jobs.filter {
-                $0.status.trueCondition(condition) != nil && !$0.metadata.isBeingDeleted
+                $0.status.conditions.findTrue(condition) != nil && !$0.metadata.isBeingDeleted
             }
             guard let limit, ended.count > limit else { return [] }
             return Array(ended.sorted(by: BatchV1.Job.startedEarlier).prefix(ended.count - limit))

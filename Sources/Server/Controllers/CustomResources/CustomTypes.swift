@@ -42,7 +42,7 @@ struct CustomTypes: Sendable {
 extension Definition {
     /// One type for each served version, first the one to watch.
     var servedTypes: [MessageType] {
-        guard isTrue("Established"), let observed = observedVersion else { return [] }
+        guard status.conditions.isTrue("Established"), let observed = observedVersion else { return [] }
         let others = spec.versions.filter { $0.served && $0.name != observed }
         return [type(version: observed)] + others.map { type(version: $0.name, $0.subresources) }
     }

@@ -70,7 +70,7 @@ public struct DefinitionController: Sendable {
         if old?.spec.versions != new?.spec.versions { names.add(Self.key(ofGroup: group)) }
         guard let old, old.status.acceptedNames != new?.status.acceptedNames else { return }
         // Another definition may be waiting for a name that this one releases.
-        for other in definitions.all(in: group) where !other.isTrue("NamesAccepted") {
+        for other in definitions.all(in: group) where !other.status.conditions.isTrue("NamesAccepted") {
             names.add(other.metadata.name)
         }
     }
@@ -100,7 +100,7 @@ public struct DefinitionController: Sendable {
             return try await services.reconcile(group, Set(versions))
         }
         guard let definition = definitions[name] else { return }
-        if definition.metadata.deletionTimestamp != nil { return cleanups.add(name) }
+        if definition.metadata.isBeingDeleted { return cleanups.add(name) }
         let status = DefinitionStatus.next(
             of: definition, among: definitions.all(in: definition.spec.group), now: time.now)
         if status != definition.status { try await write(status, to: definition) }
@@ -132,7 +132,9 @@ public struct DefinitionController: Sendable {
         status.set(
             "Terminating", true, "InstanceDeletionInProgress", "CustomResource deletion is in progress", time.now)
         if status != definition.status { try await write(status, to: definition) }
-        if definition.isTrue("Established"), let version = definition.spec.versions.first(where: \.storage) {
+        if definition.status.conditions.isTrue("Established"),
+            let version = definition.spec.versions.first(where: \.storage)
+        {
             let objects = ResourceAddress(definition.type(version: version.name))
             try await client.deleteCollection(objects, DeleteOptions(), ListOptions())
             guard try await client.list(objects, ListOptions(limit: 1)).items.isEmpty else {
@@ -142,7 +144,7 @@ public struct DefinitionController: Sendable {
         var released = try await client.get(Definition.self, name: name)
         guard released.metadata.uid == definition.metadata.uid else { return nil }
         released.metadata.finalizers.removeAll { $0 == Self.finalizer }
-        if definition.isTrue("Established") {
+        if definition.status.conditions.isTrue("Established") {
             released.status.set("Terminating", false, "InstanceDeletionCompleted", "removed all instances", time.now)
         } else {
             released.status.set("Terminating", false, "NeverEstablished", "resource was never established", time.now)

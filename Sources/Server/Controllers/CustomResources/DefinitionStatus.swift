@@ -30,12 +30,12 @@ package enum DefinitionStatus {
         if let conflict {
             status.set(
                 "NamesAccepted", false, conflict.reason, "\(conflict.name.quoted) is already in use", now)
-            if !definition.isTrue("Established") {
+            if !definition.status.conditions.isTrue("Established") {
                 status.set("Established", false, "NotAccepted", "not all names are accepted", now)
             }
         } else {
             status.set("NamesAccepted", true, "NoConflicts", "no conflicts found", now)
-            if !definition.isTrue("Established") {
+            if !definition.status.conditions.isTrue("Established") {
                 if status == definition.status {
                     establish(definition, &status, now)
                 } else {

@@ -104,10 +104,6 @@ extension Definition {
             > (ResourceVersion(other.metadata.resourceVersion) ?? ResourceVersion(0))
     }
 
-    func isTrue(_ condition: String) -> Bool {
-        status.conditions.contains { $0.type == condition && $0.status == "True" }
-    }
-
     /// The type of the objects in one version, as clients address them.
     package func type(version: String) -> MessageType {
         type(version: version, spec.versions.first { $0.name == version }?.subresources)

@@ -101,7 +101,7 @@ struct Rollout {
     }
 
     private mutating func setPaused() {
-        let reason = status.condition("Progressing")?.reason
+        let reason = status.conditions.find("Progressing")?.reason
         guard deployment.hasProgressDeadline, reason != "ProgressDeadlineExceeded" else { return }
         let isNoted = reason == "DeploymentPaused"
         if deployment.spec.paused, !isNoted {
@@ -125,7 +125,7 @@ struct Rollout {
             set.raise(toRevision: revision)
             set.spec.minReadySeconds = deployment.spec.minReadySeconds
         }
-        if deployment.hasProgressDeadline, status.condition("Progressing") == nil {
+        if deployment.hasProgressDeadline, status.conditions.find("Progressing") == nil {
             status.setCondition(
                 "Progressing", "True", "FoundNewReplicaSet",
                 "Found new replica set \"\(new.metadata.name)\"", now)

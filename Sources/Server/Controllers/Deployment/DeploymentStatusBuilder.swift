@@ -54,7 +54,7 @@ struct DeploymentStatusBuilder {
         guard deployment.hasProgressDeadline else {
             return status.conditions.removeAll { $0.type == "Progressing" }
         }
-        let current = status.condition("Progressing")
+        let current = status.conditions.find("Progressing")
         let isDone =
             status.replicas == status.updatedReplicas
             && current?.reason == "NewReplicaSetAvailable"
@@ -98,7 +98,7 @@ struct DeploymentStatusBuilder {
     private func setReplicaFailure(_ status: inout AppsV1.DeploymentStatus, _ plan: RolloutPlan) {
         let sets = [plan.new].compactMap { $0 } + plan.old
         let failure = sets.lazy.flatMap(\.status.conditions)
-            .first { $0.type == "ReplicaFailure" && $0.status == "True" }
+            .findTrue("ReplicaFailure")
         guard let failure else {
             return status.conditions.removeAll { $0.type == "ReplicaFailure" }
         }
@@ -107,7 +107,7 @@ struct DeploymentStatusBuilder {
 
     /// The time until the progress deadline; nil if no progress is expected.
     func timeUntilDeadline(_ status: AppsV1.DeploymentStatus) -> Duration? {
-        guard deployment.hasProgressDeadline, let progress = status.condition("Progressing"),
+        guard deployment.hasProgressDeadline, let progress = status.conditions.find("Progressing"),
             !deployment.isComplete(status), progress.reason != "ProgressDeadlineExceeded",
             progress.reason != "NewReplicaSetAvailable"
         else { return nil }
@@ -116,10 +116,6 @@ struct DeploymentStatusBuilder {
 }
 
 extension AppsV1.DeploymentStatus {
-    func condition(_ type: String) -> AppsV1.DeploymentCondition? {
-        conditions.first { $0.type == type }
-    }
-
     /// Sets a condition and moves it to the end, unless it already has this status and reason.
     ///
     /// - Parameter evenIfSame: Renews the update time of an equal condition. The progress deadline counts from that
@@ -128,7 +124,7 @@ extension AppsV1.DeploymentStatus {
         _ type: String, _ value: String, _ reason: String, _ message: String, _ now: Timestamp,
         evenIfSame: Bool = false
     ) {
-        let current = condition(type)
+        let current = conditions.find(type)
         if !evenIfSame, current?.status == value, current?.reason == reason { return }
         conditions.removeAll { $0.type == type }
         let since = current?.status == value ? current?.lastTransitionTime : nil

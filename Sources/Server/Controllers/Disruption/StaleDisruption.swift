@@ -9,8 +9,8 @@ enum StaleDisruption {
     /// Returns whether the condition must be reset if the pod is not deleted. Conditions that a node sets stay, because
     /// it may need longer to end a pod.
     static func concerns(_ pod: CoreV1.Pod) -> Bool {
-        guard let condition = pod.condition("DisruptionTarget") else { return false }
-        return condition.status == "True" && condition.reason != "TerminationByKubelet"
+        guard let condition = pod.status.conditions.find("DisruptionTarget") else { return false }
+        return condition.isTrue && condition.reason != "TerminationByKubelet"
             && pod.isActive
     }
 

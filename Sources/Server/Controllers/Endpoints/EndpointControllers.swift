@@ -88,7 +88,7 @@ public final class EndpointSliceController: Controller {
     private func services(concernedBy change: ObjectChange) -> [ObjectKey] {
         let (old, new) = (change.old.flatMap(CoreV1.Node.init), change.new.flatMap(CoreV1.Node.init))
         var keys: [ObjectKey] = []
-        let isReady = [old, new].map { $0?.condition("Ready")?.status == "True" }
+        let isReady = [old, new].map { $0?.isReady == true }
         if isReady[0] != isReady[1] || old?.zone != new?.zone
             || old?.status.allocatable["cpu"] != new?.status.allocatable["cpu"]
         {

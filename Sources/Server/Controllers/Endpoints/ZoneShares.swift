@@ -17,8 +17,8 @@ struct ZoneShares: Hashable, Sendable {
         for node in nodes {
             let labels = node.metadata.labels
             if Self.controlPlaneLabels.contains(where: { labels[$0] != nil }) { continue }
-            guard node.condition("Ready")?.status == "True" else { continue }
-            let cpu = node.status.allocatable["cpu"]?.milliunits ?? 0
+            guard node.isReady else { continue }
+            let cpu = Int64(node.status.allocatable["cpu"]?.milliunits ?? 0)
             guard let zone = node.zone, cpu > 0 else {
                 shares = nil
                 return

@@ -17,12 +17,12 @@ extension MetricValues {
     static func usage(of resource: String, container: String?, in list: Value) -> MetricValues {
         var values: [String: Int64] = [:]
         var since: [String: Timestamp] = [:]
-        for pod in list["items"].elements {
-            let all = pod["containers"].elements
-            let wanted = all.filter { container == nil || $0["name"].text == container }
-            let usage = wanted.compactMap { $0["usage"][resource].milliunits }
+        for pod in list.items("items") {
+            let all = pod.items("containers")
+            let wanted = all.filter { container == nil || $0.text("name") == container }
+            let usage = wanted.compactMap { $0.field("usage").field(resource).milliunits }
             guard !usage.isEmpty, usage.count == wanted.count else { continue }
-            let name = pod["metadata"]["name"].text
+            let name = pod.field("metadata").text("name") ?? ""
             values[name] = usage.reduce(0, Self.sum)
             since[name] = pod.beginOfMeasurement
         }
@@ -32,15 +32,15 @@ extension MetricValues {
     /// The values of a MetricValueList of custom.metrics.k8s.io, by the objects that they describe.
     static func described(in list: Value) -> MetricValues {
         var values: [String: Int64] = [:]
-        for item in list["items"].elements {
-            values[item["describedObject"]["name"].text] = item["value"].milliunits
+        for item in list.items("items") {
+            values[item.field("describedObject").text("name") ?? ""] = item.field("value").milliunits
         }
         return .pods(values)
     }
 
     /// The sum of an ExternalMetricValueList of external.metrics.k8s.io.
     static func external(in list: Value) -> MetricValues {
-        .total(list["items"].elements.compactMap { $0["value"].milliunits }.reduce(0, sum))
+        .total(list.items("items").compactMap { $0.field("value").milliunits }.reduce(0, sum))
     }
 
     /// Saturates.
@@ -51,25 +51,16 @@ extension MetricValues {
 }
 
 extension Value {
-    /// The member of an object; null if it has none.
-    subscript(name: String) -> Value {
-        if case .map(let members) = self { members[name] ?? .null } else { .null }
-    }
-
-    var elements: [Value] { if case .list(let values) = self { values } else { [] } }
-
-    var text: String { if case .string(let text) = self { text } else { "" } }
-
     /// A quantity in thousandths; nil if it is none.
     fileprivate var milliunits: Int64? {
-        do throws(QuantityError) { return try Quantity(parsing: text).milliunits } catch { return nil }
+        do throws(QuantityError) { return try Int64(Quantity(parsing: asString ?? "").milliunits) } catch { return nil }
     }
 
     /// The time of a PodMetrics minus its window; nil if one of them is missing or invalid.
     fileprivate var beginOfMeasurement: Timestamp? {
         do {
-            let end = try Timestamp(parsing: self["timestamp"].text)
-            return end - (try GoDuration(parsing: self["window"].text).duration)
+            let end = try Timestamp(parsing: text("timestamp") ?? "")
+            return end - (try GoDuration(parsing: text("window") ?? "").duration)
         } catch { return nil }
     }
 }

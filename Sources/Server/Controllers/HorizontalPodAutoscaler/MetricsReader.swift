@@ -57,12 +57,12 @@ struct MetricsReader: Sendable {
             }
             let path = try await customPath("namespaces/\(namespace)/\(place)/\(source.metric.name)")
             let found = try await list(path, [("metricLabelSelector", try source.metric.selectorText)], of: "custom")
-            guard found["items"].elements.count == 1, case .pods(let values, _) = MetricValues.described(in: found),
+            guard found.items("items").count == 1, case .pods(let values, _) = MetricValues.described(in: found),
                 let value = values.first?.value
             else {
                 throw MetricError(
                     "unable to fetch metrics from custom metrics API: the custom metrics API server returned "
-                        + "\(found["items"].elements.count) results when we asked for exactly one")
+                        + "\(found.items("items").count) results when we asked for exactly one")
             }
             return .total(value)
         } catch {
@@ -93,8 +93,8 @@ struct MetricsReader: Sendable {
             throw MetricError("unable to fetch metrics from custom metrics API: \(reason)")
         }
         let known = ["custom.metrics.k8s.io/v1beta2", "custom.metrics.k8s.io/v1beta1"]
-        let served = [group["preferredVersion"]] + group["versions"].elements
-        guard let version = served.map({ $0["groupVersion"].text }).first(where: known.contains) else {
+        let served = [group.field("preferredVersion")] + group.items("versions")
+        guard let version = served.compactMap({ $0.text("groupVersion") }).first(where: known.contains) else {
             throw MetricError(
                 "unable to fetch metrics from custom metrics API: no known available metric versions found")
         }
@@ -111,7 +111,7 @@ struct MetricsReader: Sendable {
         do throws(APIError) {
             list = try await client.read(parameters.isEmpty ? path : "\(path)?\(parameters)")
         } catch { throw MetricError("unable to fetch metrics from \(api) metrics API: \(error.message)") }
-        if list["items"].elements.isEmpty { throw MetricError("no metrics returned from \(api) metrics API") }
+        if list.items("items").isEmpty { throw MetricError("no metrics returned from \(api) metrics API") }
         return list
     }
 }

@@ -23,9 +23,9 @@ extension CoreV1.Pod {
             guard let request = PodAmounts(wantedBy: spec).requests[resource] else {
                 throw MetricError("missing pod-level request for \(resource) in Pod \(metadata.name)")
             }
-            return request.milliunits
+            return Int64(request.milliunits)
         }
-        var sum: Int64 = 0
+        var sum: SaturatingInt = 0
         let counted = lastingContainers.filter { container == nil || $0.name == container }
         if let container, counted.isEmpty {
             throw MetricError("container \(container) not found in Pod \(metadata.name)")
@@ -37,11 +37,11 @@ extension CoreV1.Pod {
             }
             sum += request.milliunits
         }
-        return sum
+        return Int64(sum)
     }
 
     /// Containers that run for the whole lifetime of the pod.
     private var lastingContainers: [CoreV1.Container] {
-        spec.containers + spec.initContainers.filter { $0.restartPolicy == "Always" }
+        spec.containers + spec.initContainers.filter(\.isSidecar)
     }
 }

@@ -44,7 +44,7 @@ struct TotalComparison: Sendable {
                 "unable to calculate ready pods: no pods returned by selector while calculating replica count")
         }
         let ready = pods.count { pod in
-            pod.status.phase == "Running" && pod.condition("Ready")?.status == "True"
+            pod.status.phase == "Running" && pod.isReady
         }
         return Self.whole(ratio * Double(ready))
     }

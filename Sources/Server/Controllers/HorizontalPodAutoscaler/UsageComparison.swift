@@ -90,7 +90,7 @@ struct UsageComparison: Sendable {
 
     /// Usage during the start of a pod does not show the load.
     private func isStarting(_ pod: CoreV1.Pod) -> Bool {
-        guard let condition = pod.condition("Ready"), let start = pod.status.startTime else { return true }
+        guard let condition = pod.status.readyCondition, let start = pod.status.startTime else { return true }
         let changed = condition.lastTransitionTime ?? start
         if now - start < settings.cpuInitializationPeriod {
             let isMeasuredBefore = since[pod.metadata.name].map { $0 < changed } ?? true

@@ -64,7 +64,7 @@ extension CoreV1.Pod {
     /// When the pod ended: the end of its last container, or else when it stopped being ready or was deleted.
     var finishTime: Timestamp {
         if let containersFinishTime { return containersFinishTime }
-        if let ready = condition("Ready"), ready.status == "False", let since = ready.lastTransitionTime {
+        if let ready = status.readyCondition, ready.status == "False", let since = ready.lastTransitionTime {
             return since
         }
         if let deadline = metadata.deletionTimestamp {

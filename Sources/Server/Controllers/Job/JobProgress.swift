@@ -100,10 +100,10 @@ struct JobEnding: Sendable {
 extension JobProgress {
     /// The outcome that ends the Job even if pods still run; nil if the Job continues.
     func outcome(now: Timestamp) -> JobOutcome? {
-        if let met = job.status.trueCondition("SuccessCriteriaMet") {
+        if let met = job.status.conditions.findTrue("SuccessCriteriaMet") {
             return .success(reason: met.reason, message: met.message)
         }
-        if let target = job.status.trueCondition("FailureTarget") {
+        if let target = job.status.conditions.findTrue("FailureTarget") {
             return .failure(reason: target.reason, message: target.message)
         }
         for pod in pods where job.spec.podFailurePolicy != nil && job.isFailed(pod) {
@@ -171,7 +171,7 @@ extension BatchV1.Job {
     var backoffLimit: Int { spec.backoffLimit ?? 6 }
 
     var isFinished: Bool {
-        status.trueCondition("Complete") != nil || status.trueCondition("Failed") != nil
+        status.conditions.findTrue("Complete") != nil || status.conditions.findTrue("Failed") != nil
     }
 
     /// Whether another controller manages the Job.
@@ -190,13 +190,6 @@ extension BatchV1.Job {
         guard let seconds = spec.activeDeadlineSeconds, let start = status.startTime, !isSuspended
         else { return nil }
         return .seconds(seconds) - (now - start)
-    }
-}
-
-extension BatchV1.JobStatus {
-    /// The condition of this type if it is true.
-    func trueCondition(_ type: String) -> BatchV1.JobCondition? {
-        conditions.first { $0.type == type && $0.status == "True" }
     }
 }
 

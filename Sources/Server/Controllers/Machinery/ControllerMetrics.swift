@@ -39,7 +39,7 @@ public final class ControllerMetrics: Sendable {
         for (hasSucceeded, count) in added {
             var result = JobResult(isIndexed: new.isIndexed, hasSucceeded: hasSucceeded)
             finishedPods.increment(result, by: max(0, count))
-            result.reason = new.status.trueCondition(hasSucceeded ? "Complete" : "Failed")?.reason
+            result.reason = new.status.conditions.findTrue(hasSucceeded ? "Complete" : "Failed")?.reason
             if result.reason != nil { finishedJobs.increment(result) }
         }
     }

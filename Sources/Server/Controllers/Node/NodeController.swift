@@ -101,12 +101,12 @@ public final class NodeController: Controller {
         }
         let now = clock.now
         let (health, marked) = listen(to: node, now: now)
-        let isReady = node.condition("Ready")?.status == "True"
+        let isReady = node.isReady
         var observed = ObservedNode(
             node: node, health: health,
             pods: isReady
                 ? [] : pods.views(CoreV1.Pod.self, .node, key.name).filter { !marked.contains($0.metadata.uid) },
-            grace: node.condition("Ready") == nil
+            grace: node.status.readyCondition == nil
                 ? context.settings.nodeStartupGrace : context.settings.nodeMonitorGrace,
             now: context.time.now, uptime: now)
         if !isReady {
@@ -129,14 +129,14 @@ public final class NodeController: Controller {
     private func listen(to node: CoreV1.Node, now: Duration) -> (NodeHealth, markedPods: Set<String>) {
         let name = node.metadata.name
         let key: ObjectKey = ObjectKey(name: name)
-        let ready: CoreV1.NodeCondition? = node.condition("Ready")
+        let ready: CoreV1.NodeCondition? = node.status.readyCondition
         let report: String = "\(node.metadata.uid) \(ready?.lastHeartbeatTime?.seconds ?? 0)"
         let renewedAt: Duration? = leases.renewedAt(name)
         let (current, isNew) = known.withLock { all in
             let old = all[name].flatMap { $0.reference.uid == node.metadata.uid ? $0 : nil }
             var current: KnownNode = old ?? firstSight(of: node, reportedAt: silences[key][report])
             current.health.listen(node, renewedAt: max(renewedAt ?? .zero, clock.listeningSince), uptime: now)
-            if node.condition("Ready")?.status == "True" { current.markedPods = [] }
+            if node.isReady { current.markedPods = [] }
             all[name] = current
             return (current, old == nil)
         }

@@ -15,7 +15,7 @@ struct NodeHealth: Hashable, Sendable {
 
     /// The health of a node whose present status had been written at `writtenAt`.
     init(_ node: CoreV1.Node, writtenAt: Duration) {
-        reportedAt = node.condition("Ready")?.lastHeartbeatTime
+        reportedAt = node.status.readyCondition?.lastHeartbeatTime
         heardAt = writtenAt
     }
 
@@ -23,7 +23,7 @@ struct NodeHealth: Hashable, Sendable {
     ///
     /// - Parameter renewedAt: When the node last renewed its lease, by the same clock as `uptime`; nil if it has none.
     mutating func listen(_ node: CoreV1.Node, renewedAt: Duration?, uptime: Duration) {
-        if let reported = node.condition("Ready")?.lastHeartbeatTime, reported != reportedAt {
+        if let reported = node.status.readyCondition?.lastHeartbeatTime, reported != reportedAt {
             (reportedAt, heardAt) = (reported, uptime)
         }
         if let renewedAt { heardAt = max(heardAt, renewedAt) }
@@ -36,10 +36,4 @@ struct NodeHealth: Hashable, Sendable {
 extension ControllerContext {
     /// When every healthy node has had the time to report, after a start or a loss of the quorum.
     var hearsNodesAt: Duration { timers.clock.listeningSince + settings.nodeMonitorGrace }
-}
-
-extension CoreV1.Node {
-    func condition(_ type: String) -> CoreV1.NodeCondition? {
-        status.conditions.first { $0.type == type }
-    }
 }

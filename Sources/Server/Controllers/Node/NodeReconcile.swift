@@ -35,7 +35,7 @@ struct ObservedNode: Sendable {
 
     /// Whether the pods are marked as not ready. First, a silent node is.
     var marksPods: Bool {
-        guard let ready = node.condition("Ready"), ready.status != "True" else { return false }
+        guard let ready = node.status.readyCondition, !ready.isTrue else { return false }
         return health.remainingGrace(grace, uptime: uptime) > .zero || markedSilent() == nil
     }
 
@@ -124,7 +124,7 @@ struct ObservedNode: Sendable {
 
     /// The taint of a node that is not ready.
     private var readinessTaint: String? {
-        switch node.condition("Ready")?.status {
+        switch node.status.readyCondition?.status {
         case "True", nil: nil
         case "False": NodeTaint.notReady
         default: NodeTaint.unreachable
@@ -156,7 +156,7 @@ struct ObservedNode: Sendable {
             taints.append(taint(key, .noSchedule))
             if getsEvictionTaint { taints.append(taint(key, .noExecute)) }
         }
-        let holding = node.status.conditions.filter { $0.status == "True" }.map(\.type)
+        let holding = node.status.conditions.filter { $0.isTrue }.map(\.type)
         for (type, key) in NodeTaint.ofConditions where holding.contains(type) {
             taints.append(taint(key, .noSchedule))
         }

@@ -26,7 +26,7 @@ public final class PodCollector: Controller {
 
     /// Nodes that are not ready, and of which an operator has said that their pods no longer run.
     private static let outOfService = ObjectIndex("out-of-service") { object in
-        guard let node = CoreV1.Node(object), node.condition("Ready")?.status != "True",
+        guard let node = CoreV1.Node(object), !node.isReady,
             node.spec.taints.contains(where: { $0.key == "node.kubernetes.io/out-of-service" })
         else { return [] }
         return [node.metadata.name]

@@ -208,7 +208,7 @@ extension ZoneDisruption.Member {
         }
         self.init(
             zone: "\(label("region", "region"))/\(label("zone", "zone"))",
-            isReady: node.condition("Ready")?.status == "True",
+            isReady: node.isReady,
             isCounted: labels["node.kubernetes.io/exclude-disruption"] == nil)
     }
 }

@@ -2,15 +2,6 @@ import APIClient
 import Kubernetes
 import Wire
 
-extension MetaV1.ObjectMeta {
-    /// The owner that controls the object.
-    var controllerReference: MetaV1.OwnerReference? {
-        ownerReferences.first { $0.controller == true }
-    }
-
-    var isBeingDeleted: Bool { deletionTimestamp != nil }
-}
-
 extension MetaV1.OwnerReference {
     /// A reference to the object that controls another.
     init(controller owner: Message) {

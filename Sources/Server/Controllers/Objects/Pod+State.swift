@@ -3,23 +3,17 @@ import Kubernetes
 import Wire
 
 extension CoreV1.Pod {
-    func condition(_ type: String) -> CoreV1.PodCondition? {
-        status.conditions.first { $0.type == type }
-    }
-
-    var isReady: Bool { condition("Ready")?.status == "True" }
-
     /// When the pod became ready.
     var readySince: Timestamp? {
-        condition("Ready").flatMap { $0.status == "True" ? $0.lastTransitionTime : nil }
+        status.readyCondition.flatMap { $0.isTrue ? $0.lastTransitionTime : nil }
     }
 
     /// The condition with the reason why a controller ends the pod.
     func disruptionTarget(
         _ reason: String, _ message: String, now: Timestamp
     ) -> CoreV1.PodCondition {
-        let current = condition("DisruptionTarget")
-        let since = current?.status == "True" ? current?.lastTransitionTime : nil
+        let current = status.conditions.find("DisruptionTarget")
+        let since = current?.isTrue == true ? current?.lastTransitionTime : nil
         return CoreV1.PodCondition {
             $0.type = "DisruptionTarget"
             $0.observedGeneration = metadata.generation
@@ -58,7 +52,7 @@ extension CoreV1.Pod {
 
     /// The highest restart count of its sidecars, which are restartable init containers.
     var sidecarRestartsMax: Int {
-        let names = Set(spec.initContainers.filter { $0.restartPolicy == "Always" }.map(\.name))
+        let names = Set(spec.initContainers.filter { $0.isSidecar }.map(\.name))
         return status.initContainerStatuses.filter { names.contains($0.name) }
             .map(\.restartCount).max() ?? 0
     }

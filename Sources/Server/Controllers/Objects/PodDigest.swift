@@ -5,6 +5,7 @@ import Wire
 /// The fields of a pod that tell whether it counts as running, ready and available.
 protocol PodState {
     var phase: String { get }
+    var hasEnded: Bool { get }
     var isBeingDeleted: Bool { get }
     var isReady: Bool { get }
     /// When the pod became ready.
@@ -14,9 +15,6 @@ protocol PodState {
 extension PodState {
     /// Whether the pod has not ended and is not being deleted.
     var isActive: Bool { !hasEnded && !isBeingDeleted }
-
-    /// Whether all its containers have stopped permanently.
-    var hasEnded: Bool { phase == "Succeeded" || phase == "Failed" }
 
     /// Whether the pod is being deleted, and has not ended.
     var isTerminating: Bool { isBeingDeleted && !hasEnded }
@@ -95,6 +93,7 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
     /// When the pod became ready or unready.
     let readinessChanged: Timestamp?
     let created: Timestamp
+    let hasEnded: Bool
     let isBeingDeleted: Bool
     let isReady: Bool
     let isBound: Bool
@@ -132,8 +131,9 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
         (phase, isBeingDeleted) = (status.phase, metadata.isBeingDeleted)
         created = metadata.creationTimestamp ?? Timestamp(seconds: 0)
         isBound = !pod.spec.nodeName.isEmpty
-        let ready = status.conditions.first { $0.type == "Ready" }
-        isReady = ready?.status == "True"
+        hasEnded = status.hasEnded
+        let ready = status.readyCondition
+        isReady = ready?.isTrue ?? false
         readinessChanged = ready?.lastTransitionTime
     }
 

@@ -53,7 +53,7 @@ public struct ResourceQuotaController: Controller {
         }
         if context.settings.releasesQuotas { followReleases() }
         podLoop.ignoresReads(of: quotas).reconciles(pods, only: .podsBeingDeleted) { change in
-            let isEnding = change.new?.objectMeta.deletionTimestamp != nil
+            let isEnding = change.new?.objectMeta.isBeingDeleted == true
             return isEnding && !quotas.keys(in: change.key.namespace).isEmpty
         }
     }

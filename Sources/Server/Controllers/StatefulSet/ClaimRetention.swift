@@ -52,12 +52,12 @@ struct ClaimRetention: Sendable {
         // An owner with this name but another uid is gone. The garbage collector handles it.
         guard owners.allSatisfy({ owner in mine(owner).map { $0.uid == owner.uid } ?? true }) else { return nil }
         let others = owners.filter { mine($0) == nil }
-        let isOthers = (isDeletedWithSet || isDeletedWhenScaled) && others.contains { $0.controller == true }
+        let isOthers = (isDeletedWithSet || isDeletedWhenScaled) && others.contains(where: \.isController)
         let wanted = isOthers ? nil : owner(ordinal, pod)
         let present = owners.filter { mine($0) != nil }
         guard
             present.map(\.uid) != [wanted?.uid].compactMap({ $0 })
-                || present.contains(where: { $0.controller != true })
+                || present.contains(where: { !$0.isController })
         else { return nil }
         var corrected = claim.tree
         corrected.objectMeta.ownerReferences = others + [wanted].compactMap { $0 }
@@ -70,7 +70,7 @@ extension CoreV1.PersistentVolumeClaim {
     /// owner of the same name.
     mutating func addRetentionOwner(_ owner: MetaV1.OwnerReference) {
         let isOwned = metadata.ownerReferences.contains {
-            $0.controller == true || ($0.apiVersion, $0.kind, $0.name) == (owner.apiVersion, owner.kind, owner.name)
+            $0.isController || ($0.apiVersion, $0.kind, $0.name) == (owner.apiVersion, owner.kind, owner.name)
         }
         if !isOwned { metadata.ownerReferences.append(owner) }
     }

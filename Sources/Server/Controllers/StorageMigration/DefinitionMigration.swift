@@ -32,10 +32,10 @@ struct DefinitionMigration {
 
     /// Leaves the storage version as the only stored one, unless the definition has changed since the begin.
     func end() async throws(APIError) {
-        guard migration.isTrue("Succeeded") else {
+        guard migration.status.conditions.isTrue("Succeeded") else {
             return try await patch("False", "MigrationFailed", "The migration has failed")
         }
-        let begun = definition.status.conditions.first { $0.type == Self.condition }
+        let begun = definition.status.conditions.find(Self.condition)
         guard begun?.observedGeneration == definition.metadata.generation,
             let version = definition.spec.versions.first(where: \.storage)
         else {

@@ -32,7 +32,9 @@ public struct StorageMigrationController: Controller {
 
     /// Ends migrations that are complete, and runs the next one.
     private func step(_ migrations: [StorageMigration]) async throws(APIError) -> Duration? {
-        for migration in migrations where migration.isTrue("Running") && migration.hasEnded { try await end(migration) }
+        for migration in migrations where migration.status.conditions.isTrue("Running") && migration.hasEnded {
+            try await end(migration)
+        }
         guard var migration = StorageMigration.next(of: migrations) else { return nil }
         guard
             let type = context.kinds.type(
@@ -42,7 +44,7 @@ public struct StorageMigrationController: Controller {
             guard age >= Self.resourceWait else { return Self.retryPause }
             return try await fail(migration, "resource does not exist in discovery")
         }
-        if !migration.isTrue("Running") {
+        if !migration.status.conditions.isTrue("Running") {
             try await DefinitionMigration(context, migration)?.begin()
             migration = try await set(migration, "Running", "MigrationRunning", "The migration is running")
         }
@@ -111,11 +113,7 @@ extension StorageMigration {
     /// Migrations with equal keys are of the same resource.
     fileprivate var resourceKey: ObjectKey { ObjectKey(namespace: spec.resource.group, name: spec.resource.resource) }
 
-    func isTrue(_ condition: String) -> Bool {
-        status.conditions.contains { $0.type == condition && $0.status == "True" }
-    }
-
-    fileprivate var hasEnded: Bool { isTrue("Succeeded") || isTrue("Failed") }
+    fileprivate var hasEnded: Bool { status.conditions.isTrue("Succeeded") || status.conditions.isTrue("Failed") }
 
     /// Returns the one that runs, or else the oldest that has not run.
     static func next(of migrations: [StorageMigration]) -> StorageMigration? {
@@ -124,7 +122,7 @@ extension StorageMigration {
             let (a, b) = ($0.metadata, $1.metadata)
             return (a.creationTimestamp?.seconds ?? 0, a.name) < (b.creationTimestamp?.seconds ?? 0, b.name)
         }
-        return open.first { $0.isTrue("Running") } ?? oldest
+        return open.first { $0.status.conditions.isTrue("Running") } ?? oldest
     }
 }
 

@@ -39,7 +39,7 @@ extension BatchV1.Job {
     /// When the Job expires; nil if never, or not yet known.
     fileprivate var expiryTime: Timestamp? {
         guard !metadata.isBeingDeleted, let seconds = spec.ttlSecondsAfterFinished else { return nil }
-        let end = status.trueCondition("Complete") ?? status.trueCondition("Failed")
+        let end = status.conditions.findTrue("Complete") ?? status.conditions.findTrue("Failed")
         return end?.lastTransitionTime.map { $0 + .seconds(seconds) }
     }
 }

@@ -148,7 +148,7 @@ public struct VolumeBinder: Controller {
         return ObservedDirectory(
             directory: directory, node: node.map { $0.isSimulated ? .simulated : .real } ?? .missing,
             pod: pods.view(CoreV1.Pod.self, directory.podKey), now: context.time.now,
-            hasDiskPressure: node?.condition("DiskPressure")?.status == "True",
+            hasDiskPressure: node?.status.conditions.isTrue("DiskPressure") == true,
             podsOnNode: { [pods] in
                 pods.objects(.namespace, directory.podKey.namespace) {
                     CoreV1.Pod($0).map(directory.isWorkingOnNode) == true

@@ -34,7 +34,7 @@ public final class VolumeLabelController: Controller {
         context.settings.metrics.volumeConflicts.show { [weak self] in self?.labels.withLock(\.conflicts) ?? [] }
         await loop.run { [self] key throws(APIError) in
             let pod = pods.view(CoreV1.Pod.self, key).flatMap {
-                ["Succeeded", "Failed"].contains($0.status.phase) ? nil : $0
+                $0.hasEnded ? nil : $0
             }
             let uses = pod.map(uses(of:)) ?? [:]
             try Budget.require()

@@ -1,3 +1,4 @@
+import Kubernetes
 import Wire
 
 /// What real nodes report about their pod network, and the objects that may not work on them.
@@ -27,7 +28,7 @@ extension NodeSurvey {
             return items ?? []
         }
         self.init()
-        realNodes = await list("/api/v1", "nodes").filter { $0.annotation("simulated.martlet.dev/node") != "true" }
+        realNodes = await list("/api/v1", "nodes").filter { $0.annotation(CoreV1.Node.simulatedAnnotation) != "true" }
         if !nodesOfSetup.isEmpty { policies = await list("/apis/networking.k8s.io/v1", "networkpolicies") }
         if !realNodes.isEmpty { volumes = await list("/api/v1", "persistentvolumes", isWhole: true) }
         self.unread = unread

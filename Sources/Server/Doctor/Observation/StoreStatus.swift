@@ -34,7 +34,7 @@ struct StoreStatus: Sendable {
         me = json.text("me") ?? servers.first { $0.flag("self") == true }?.text("id")
         differences = json.items("differences").compactMap { $0.text("message") }
         foreignPeers = json.items("foreignPeers").prefix(Self.membersMax).compactMap {
-            if case .string(let name) = $0 { name } else { nil }
+            $0.asString
         }
         members = (peers.isEmpty ? servers : peers).map { entry in
             let server = servers.first { $0.text("id") == entry.text("id") } ?? .null

@@ -22,7 +22,7 @@ package struct ExistingPods: Sendable {
 
     package mutating func add(_ pod: CoreV1.Pod) {
         count += 1
-        let controller = pod.metadata.ownerReferences.first { $0.controller == true }
+        let controller = pod.metadata.controllerReference
         if let controller, !controllers.insert(controller.uid).inserted {
             if others.count < Self.checkedMax { others.append(pod) }
         } else if !isFull {

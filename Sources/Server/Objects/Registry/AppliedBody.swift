@@ -22,7 +22,7 @@ struct AppliedBody: Sendable {
         }
         let type = operation.bodyType
         let (json, written) = try Self.read(bytes, operation)
-        let named = Self.name(written["apiVersion"]?.text ?? "", written["kind"]?.text ?? "")
+        let named = Self.name(written["apiVersion"]?.asString ?? "", written["kind"]?.asString ?? "")
         guard named == Self.name(type.clientAPIVersion, type.kind) else {
             throw .badRequest("invalid object type: \(named)")
         }
@@ -35,7 +35,7 @@ struct AppliedBody: Sendable {
                 try operation.subresource?.name == "scale"
                 ? Self.scaling(written, operation.servedType) : configuration
         } catch {
-            let subject = "\(metadata["namespace"]?.text ?? "")/\(metadata["name"]?.text ?? ""); \(named)"
+            let subject = "\(metadata["namespace"]?.asString ?? "")/\(metadata["name"]?.asString ?? ""); \(named)"
             switch error {
             case .invalid(let errors):
                 throw .failure("failed to create typed patch object (\(subject)): \(AppliedFieldError.message(errors))")
@@ -117,10 +117,10 @@ extension AppliedBody {
     /// Returns metadata with the name, namespace, uid and resourceVersion of the body, as far as it has them.
     func identity(over current: MetaV1.ObjectMeta) -> MetaV1.ObjectMeta {
         var metadata = current
-        metadata.name = written.value(at: ".metadata.name")?.text ?? current.name
-        metadata.namespace = written.value(at: ".metadata.namespace")?.text ?? current.namespace
-        metadata.uid = written.value(at: ".metadata.uid")?.text ?? current.uid
-        metadata.resourceVersion = written.value(at: ".metadata.resourceVersion")?.text ?? current.resourceVersion
+        metadata.name = written.value(at: ".metadata.name")?.asString ?? current.name
+        metadata.namespace = written.value(at: ".metadata.namespace")?.asString ?? current.namespace
+        metadata.uid = written.value(at: ".metadata.uid")?.asString ?? current.uid
+        metadata.resourceVersion = written.value(at: ".metadata.resourceVersion")?.asString ?? current.resourceVersion
         return metadata
     }
 
@@ -243,8 +243,6 @@ extension FieldManager {
 }
 
 extension Value {
-    fileprivate var text: String? { if case .string(let text) = self { text } else { nil } }
-
     fileprivate var hasNull: Bool {
         switch self {
         case .null: true

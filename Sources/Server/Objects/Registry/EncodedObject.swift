@@ -67,7 +67,7 @@ public struct EncodedObject: Sendable {
 
     /// Whether the object has a deletion timestamp.
     func isBeingDeleted() throws(APIError) -> Bool {
-        try tree().metadata.deletionTimestamp != nil
+        try tree().metadata.isBeingDeleted
     }
 
     /// Decodes the object and sets its resourceVersion.

@@ -58,7 +58,7 @@ extension Registry {
                 field, GroupResource(resource: "pods"), namespace: pod.metadata.namespace, name: name, given: given,
                 actual: actual)
         }
-        if pod.metadata.deletionTimestamp != nil {
+        if pod.metadata.isBeingDeleted {
             throw .conflict(resource, name, because: "pod \(name) is being deleted, cannot be assigned to a host")
         }
         if !pod.spec.nodeName.isEmpty {

@@ -146,25 +146,20 @@ extension Registry {
 // MARK: Pods
 
 extension CoreV1.Pod {
-    fileprivate var isReady: Bool {
-        status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
-    }
-
     /// Whether the pod can be evicted without a budget: it has ended, has not started, or is already being deleted.
     fileprivate var needsNoBudget: Bool {
-        metadata.deletionTimestamp != nil
-            || ["Succeeded", "Failed", "Pending"].contains(status.phase)
+        metadata.isBeingDeleted || hasEnded || status.phase == "Pending"
     }
 
     fileprivate var mayBecomeReady: Bool {
-        metadata.deletionTimestamp == nil && status.phase == "Pending"
+        !metadata.isBeingDeleted && status.phase == "Pending"
     }
 
     /// Returns the pod with the condition DisruptionTarget.
     fileprivate func disrupted(at now: Timestamp) -> CoreV1.Pod {
         let type = "DisruptionTarget"
-        let current = status.conditions.first { $0.type == type }
-        let since = current?.status == "True" ? current?.lastTransitionTime : nil
+        let current = status.conditions.find(type)
+        let since = current?.isTrue == true ? current?.lastTransitionTime : nil
         var pod = self
         pod.status.conditions.removeAll { $0.type == type }
         pod.status.conditions.append(

@@ -11,7 +11,7 @@ extension Registry {
         let stored = current.stored
         // A tree keeps its bytes only if it knows all their fields.
         guard !stored.type.isCustom, !current.tree.isEncoded, environment.otherMembers?.haveOtherBuilds == true,
-            current.tree.metadata.deletionTimestamp == nil
+            !current.tree.metadata.isBeingDeleted
         else { return }
         let (inspection, _) = Inspection.read(stored.bytes, stored.bytes.indices, as: stored.type)
         guard inspection.fields.contains(where: { $0.name == nil }) else { return }

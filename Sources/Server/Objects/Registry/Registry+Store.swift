@@ -183,7 +183,7 @@ extension Message {
     /// Whether the object is being deleted, and has neither finalizers nor a grace period left.
     fileprivate var canBeRemoved: Bool {
         let meta = metadata
-        guard meta.deletionTimestamp != nil, meta.finalizers.isEmpty else { return false }
+        guard meta.isBeingDeleted, meta.finalizers.isEmpty else { return false }
         if let isFinalized = type.hooks?.isFinalized(self) { return isFinalized }
         return (meta.deletionGracePeriodSeconds ?? 0) == 0
     }

@@ -171,7 +171,7 @@ extension Message {
 
     /// A new object is not being deleted, so its creator must not own the fields that say so.
     fileprivate mutating func removeDeletion() {
-        guard metadata.deletionTimestamp != nil || metadata.deletionGracePeriodSeconds != nil else { return }
+        guard metadata.isBeingDeleted || metadata.deletionGracePeriodSeconds != nil else { return }
         metadata.deletionTimestamp = nil
         metadata.deletionGracePeriodSeconds = nil
     }

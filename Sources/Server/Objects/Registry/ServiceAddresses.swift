@@ -81,8 +81,8 @@ package final class ServiceAddresses: Sendable {
     private func use(_ object: Message, isGone: Bool) {
         guard let object = NetworkingV1.ServiceCIDR(object) else { return }
         let isInUse =
-            !isGone && object.metadata.deletionTimestamp == nil
-            && object.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
+            !isGone && !object.metadata.isBeingDeleted
+            && object.status.conditions.isTrue("Ready")
         let ranges = isInUse ? object.spec.cidrs.compactMap { ServiceBlock($0) } : []
         inForce.withLock { $0.further[object.metadata.name] = ranges.isEmpty ? nil : ranges }
     }

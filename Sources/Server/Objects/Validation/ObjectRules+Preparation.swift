@@ -62,7 +62,7 @@ extension ObjectRules {
             metadata.generation = old.generation
             if metadata.uid.isEmpty { metadata.uid = old.uid }
             metadata.creationTimestamp = old.creationTimestamp
-            if old.deletionTimestamp != nil { metadata.deletionTimestamp = old.deletionTimestamp }
+            if old.isBeingDeleted { metadata.deletionTimestamp = old.deletionTimestamp }
             if metadata.deletionGracePeriodSeconds == nil {
                 metadata.deletionGracePeriodSeconds = old.deletionGracePeriodSeconds
             }

@@ -39,7 +39,7 @@ struct ClusterFeeds: Sendable {
         let replicas: RecentReplicas = RecentReplicas()
         pods = ResourceFeed(
             name: { PodName($0.namespace, $0.name) },
-            describe: { $0.isFinished ? nil : rules.described($0, known: replicas) }, forget: { replicas.forget($0) })
+            describe: { $0.hasEnded ? nil : rules.described($0, known: replicas) }, forget: { replicas.forget($0) })
         followsPolicy = strategy == nil
         if let strategy {
             let policy = MartletSchedulingV1.SchedulingPolicy {

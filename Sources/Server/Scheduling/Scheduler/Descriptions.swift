@@ -38,11 +38,11 @@ extension ResourceAmounts {
         var others: [ExtendedAmount] = []
         for (name, quantity) in amounts {
             switch name {
-            case "cpu": milliCPU = quantity.milliunits
-            case "memory": memoryBytes = quantity.units
-            case "ephemeral-storage": ephemeralStorageBytes = quantity.units
-            case "pods": pods = quantity.units
-            default: others.append(ExtendedAmount(name, quantity.units))
+            case "cpu": milliCPU = Int64(quantity.milliunits)
+            case "memory": memoryBytes = Int64(quantity.units)
+            case "ephemeral-storage": ephemeralStorageBytes = Int64(quantity.units)
+            case "pods": pods = Int64(quantity.units)
+            default: others.append(ExtendedAmount(name, Int64(quantity.units)))
             }
         }
         for other in others.sorted(by: { $0.name < $1.name }) { self[other.name] = other.amount }
@@ -74,7 +74,7 @@ extension PodDescription {
         // The scheduler has no concern with the volume of the token, which nearly every pod has.
         let volumes = spec.volumes.filter { $0.volumeSource.projected == nil }
         let (node, scheduler, nominated) = (spec.nodeName, spec.schedulerName, status.nominatedNodeName)
-        let owner = meta.ownerReferences.first { $0.controller == true }
+        let owner = meta.controllerReference
         // Images of volumes are among the traits, but volumes are not compared.
         let recent: RecentReplicas? = volumes.contains { $0.volumeSource.image != nil } ? nil : known
         let traits: ReplicaTraits = owner.flatMap { recent?.traits(of: pod, owner: $0.uid) } ?? ReplicaTraits(pod)
@@ -87,9 +87,9 @@ extension PodDescription {
             createdAtSeconds: meta.creationTimestamp?.seconds ?? 0,
             startedAtSeconds: status.startTime?.seconds,
             nominatedNode: nominated.isEmpty ? nil : nominated,
-            isGated: !spec.schedulingGates.isEmpty, isTerminating: meta.deletionTimestamp != nil,
-            isPreempted: meta.deletionTimestamp != nil && pod.isPreempted,
-            isFinished: pod.isFinished,
+            isGated: !spec.schedulingGates.isEmpty, isBeingDeleted: meta.isBeingDeleted,
+            isPreempted: meta.isBeingDeleted && pod.isPreempted,
+            isFinished: pod.hasEnded,
             demand: traits.demand, requests: traits.requests, hostPorts: traits.hostPorts,
             owner: owner?.uid, isReplica: owner?.controlsReplicas ?? false, interPodRules: traits.interPodRules,
             volumes: PodVolumes(
@@ -108,16 +108,10 @@ extension PodDescription {
 }
 
 extension CoreV1.Pod {
-    /// It uses no resources any more.
-    var isFinished: Bool {
-        let phase: String = status.phase
-        return phase == "Succeeded" || phase == "Failed"
-    }
-
     /// A scheduler deletes it to make room for a more important pod.
     fileprivate var isPreempted: Bool {
         status.conditions.contains {
-            $0.type == PreemptionCondition.type && $0.status == "True" && $0.reason == PreemptionCondition.reason
+            $0.type == PreemptionCondition.type && $0.isTrue && $0.reason == PreemptionCondition.reason
         }
     }
 }
@@ -279,7 +273,7 @@ extension ContainerDeviceRequests {
             all.enumerated().map { index, container in
                 Container(
                     container.name, endsEarly: index < initCount && !container.isSidecar,
-                    requests: container.resources.requests.mapValues(\.units))
+                    requests: container.resources.requests.mapValues { Int64($0.units) })
             })
     }
 }

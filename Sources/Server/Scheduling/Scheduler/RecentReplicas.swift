@@ -51,7 +51,7 @@ final class RecentReplicas: Sendable {
 
     /// Removes the entries that hold a deleted pod. Otherwise the pods of deleted owners would fill the cache.
     func forget(_ pod: MetaV1.ObjectMeta) {
-        guard let owner = pod.ownerReferences.first(where: { $0.controller == true })?.uid else { return }
+        guard let owner = pod.controllerReference?.uid else { return }
         let uid: String = pod.uid
         entries.withLock { cache in
             guard let known = cache.peek(owner), known.contains(where: { $0.uid == uid }) else { return }

@@ -22,7 +22,7 @@ struct UnschedulablePods {
 
     /// - Parameter description: nil if the pod was deleted.
     mutating func update(_ pod: PodName, _ description: PodDescription?) {
-        guard let description, description.nodeName == nil, !description.isFinished, !description.isTerminating else {
+        guard let description, description.nodeName == nil, !description.isFinished, !description.isBeingDeleted else {
             return remove(pod)
         }
         if description.isGated {

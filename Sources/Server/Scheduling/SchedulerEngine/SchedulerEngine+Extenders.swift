@@ -33,7 +33,7 @@ extension SchedulerEngine {
     /// Decides about the pod of ``consultation``. Returns nil if it no longer waits for a node.
     public mutating func finishConsultation(_ advice: ExtenderAdvice, now: Duration) -> SchedulingStep? {
         guard let asked = consultation.take(), let entry = pods[asked.pod], entry.description.uid == asked.uid,
-            entry.nodeName == nil, !entry.description.isTerminating
+            entry.nodeName == nil, !entry.description.isBeingDeleted
         else { return nil }
         // A change of the pod may have put it into the queue again.
         detach(entry)

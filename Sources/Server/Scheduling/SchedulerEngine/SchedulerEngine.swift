@@ -253,7 +253,7 @@ extension SchedulerEngine {
         let isSameClass = key == entry.podClass.key
         if pod.nodeName == nil, isSameClass, entry.isWaiting,
             pod.isGated == entry.description.isGated, pod.awaitsClaims == entry.description.awaitsClaims,
-            !pod.isTerminating
+            !pod.isBeingDeleted
         {
             entry.update(pod, entry.podClass)
             return
@@ -276,7 +276,7 @@ extension SchedulerEngine {
                 entry.state = .elsewhere
                 podsOnUnknownNodes[name, default: [:]][pod.name] = entry
             }
-        } else if pod.isTerminating || configuration.profiles[pod.schedulerName] == nil {
+        } else if pod.isBeingDeleted || configuration.profiles[pod.schedulerName] == nil {
             entry.state = .ignored
         } else {
             queue.enqueue(entry, now: now, because: event, isGated: pod.isGated || pod.awaitsClaims || awaitsGroup(pod))

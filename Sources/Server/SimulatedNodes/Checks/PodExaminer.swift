@@ -44,7 +44,7 @@ final class PodExaminer: Sendable {
 
     /// - Parameter pods: Has the pods of the node.
     func examine(_ pod: CoreV1.Pod, on node: SimulatedNode, pods: Informer) async throws(APIError) -> Result {
-        guard pod.metadata.deletionTimestamp == nil, !pod.status.hasEnded else { return Result() }
+        guard !pod.metadata.isBeingDeleted, !pod.status.hasEnded else { return Result() }
         let claims = try await ClaimStates(of: pod, node.client)
         let budget = Budget()
         var problems = try await budget.run { () async throws(APIError) -> [PodProblem] in

@@ -25,13 +25,14 @@ enum PodUsage {
 
     /// A pod that has ended, or should have, uses nothing here.
     static func of(_ pod: CoreV1.Pod, now: Timestamp) -> [String: Quantity] {
-        guard !pod.hasEnded(by: now) else { return [:] }
+        guard !pod.isReleasedFromQuotas(at: now) else { return [:] }
         let wanted = PodAmounts(pod)
         return amounts(requests: wanted.requests, limits: wanted.limits)
     }
 
     static func isUnchanged(from old: CoreV1.Pod, to new: CoreV1.Pod, now: Timestamp) -> Bool {
-        new.spec.tree.equals(old.spec.tree, except: uncounted) && new.hasEnded(by: now) == old.hasEnded(by: now)
+        new.spec.tree.equals(old.spec.tree, except: uncounted)
+            && new.isReleasedFromQuotas(at: now) == old.isReleasedFromQuotas(at: now)
             && (new.status == old.status || hasWantedAmounts(new) && hasWantedAmounts(old))
     }
 
@@ -72,9 +73,8 @@ enum PodUsage {
 
 extension CoreV1.Pod {
     /// Whether quotas count only the pod's name: it has ended, or its node has not ended it in time.
-    public func hasEnded(by now: Timestamp) -> Bool {
-        if ["Succeeded", "Failed"].contains(status.phase) { return true }
-        return timeInQuotas(at: now).map { $0 < .zero } ?? false
+    public func isReleasedFromQuotas(at now: Timestamp) -> Bool {
+        hasEnded || timeInQuotas(at: now).map { $0 < .zero } ?? false
     }
 
     /// How long quotas go on to count a pod that is being deleted; nil for other pods.

@@ -163,6 +163,4 @@ extension Field {
 
 extension Value {
     var asMessage: Message? { if case .message(let message) = self { message } else { nil } }
-    var asMap: ValueMap? { if case .map(let map) = self { map } else { nil } }
-    var asList: [Value]? { if case .list(let list) = self { list } else { nil } }
 }

@@ -161,7 +161,7 @@ extension Message {
 
     public mutating func set(_ number: Int, _ newValue: String) { self[number] = .string(newValue) }
     public mutating func set(_ number: Int, _ newValue: Bool) { self[number] = .bool(newValue) }
-    public mutating func set(_ number: Int, _ newValue: Int) { self[number] = .int(Int64(newValue)) }
+    public mutating func set(_ number: Int, _ newValue: Int) { self[number] = fitting(newValue, into: number) }
 
     public mutating func set(_ number: Int, _ newValue: [String]) {
         self[number] = .list(newValue.map(Value.string))
@@ -185,7 +185,13 @@ extension Message {
     }
 
     public mutating func set(_ number: Int, optional newValue: Int?) {
-        self[number] = newValue.map { .int(Int64($0)) }
+        self[number] = newValue.map { fitting($0, into: number) }
+    }
+
+    /// A number that is too large for a field of 32 bits saturates, so that a sum of replicas never turns negative.
+    private func fitting(_ int: Int, into number: Int) -> Value {
+        let narrow: Int64 = Int64(Int32(clamping: int))
+        return .int(narrow == int || type.field(number)?.kind == .int32 ? narrow : Int64(int))
     }
 
     @inlinable

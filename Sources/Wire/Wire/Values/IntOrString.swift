@@ -1,3 +1,5 @@
+import Saturating
+
 /// A number or a string, such as a port or a percentage.
 public enum IntOrString: Hashable, Sendable {
     /// Fits into 32 bits.
@@ -14,7 +16,8 @@ extension IntOrString {
         }
     }
 
-    /// The number, or `total` times the percentage, rounded up or down.
+    /// The number, or `total` times the percentage, rounded up or down. Like every count of replicas, the result
+    /// is limited to 32 bits, so that a sum or a product of two cannot overflow.
     ///
     /// - Throws: ``IntOrStringError`` if it is a string other than a percentage.
     public func scaled(to total: Int, roundingUp: Bool) throws(IntOrStringError) -> Int {
@@ -31,7 +34,7 @@ extension IntOrString {
             }
             let share = (Double(percent) * Double(total) / 100)
                 .rounded(roundingUp ? .up : .down)
-            return Int(exactly: share) ?? (share < 0 ? .min : .max)
+            return Int(Int32(clamping: SaturatingInt(share)))
         }
     }
 }

@@ -1,3 +1,5 @@
+@_exported public import Saturating
+
 /// An amount of a resource, such as `250m` or `1Gi`, in Kubernetes' canonical form.
 ///
 /// Two are equal if their texts are equal; compare ``amount`` to compare their values.
@@ -66,10 +68,10 @@ extension Quantity {
     public var format: Format { parsed.format }
 
     /// In whole units, rounded away from zero and clamped to 64 bits.
-    public var units: Int64 { amount.scaled(toExponent: 0) }
+    public var units: SaturatingInt { SaturatingInt(amount.scaled(toExponent: 0)) }
 
     /// In thousandths, rounded away from zero and clamped to 64 bits.
-    public var milliunits: Int64 { amount.scaled(toExponent: -3) }
+    public var milliunits: SaturatingInt { SaturatingInt(amount.scaled(toExponent: -3)) }
 
     public var isZero: Bool { amount.isZero }
 

@@ -1,6 +1,7 @@
 import Manifests
 import OfflineValidation
 import Posix
+import Wire
 
 /// Compares the units of a repository with their earlier versions.
 struct UnitComparison {

@@ -42,6 +42,6 @@ struct Cluster: Sendable {
 extension [UInt8] {
     /// Nil if the bytes are not a JSON object.
     var jsonObject: ValueMap? {
-        do { return if case .map(let object) = try Value(json: self) { object } else { nil } } catch { return nil }
+        do { return try Value(json: self).asMap } catch { return nil }
     }
 }

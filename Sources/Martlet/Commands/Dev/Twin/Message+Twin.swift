@@ -78,7 +78,7 @@ extension CoreV1.Node {
     /// No CSI driver runs, so pods must not wait for attachments.
     fileprivate func simulated() -> CoreV1.Node {
         var node = self
-        node.metadata.annotations["simulated.martlet.dev/node"] = "true"
+        node.metadata.annotations[CoreV1.Node.simulatedAnnotation] = "true"
         node.metadata.annotations[Self.attachmentAnnotation] = nil
         node.status.volumesAttached = []
         node.status.volumesInUse = []

@@ -20,7 +20,7 @@ extension KnownNode {
 
     /// Returns nil for a simulated node.
     init?(_ node: CoreV1.Node) {
-        guard node.metadata.annotation("simulated.martlet.dev/node") != "true" else { return nil }
+        guard !node.isSimulated else { return nil }
         let addresses: [IPAddress] = node.status.addresses.filter { $0.type == "InternalIP" }.compactMap {
             IPAddress($0.address)
         }

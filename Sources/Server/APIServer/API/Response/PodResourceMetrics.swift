@@ -14,7 +14,7 @@ package struct PodResourceMetrics {
     package init() {}
 
     package mutating func add(_ pod: CoreV1.Pod) {
-        guard pod.spec.nodeName.isEmpty || !["Succeeded", "Failed"].contains(pod.status.phase) else { return }
+        guard pod.spec.nodeName.isEmpty || !pod.hasEnded else { return }
         let amounts = PodAmounts(wantedBy: pod.spec)
         requests += Self.samples(amounts.requests, of: pod)
         limits += Self.samples(amounts.limits, of: pod)
@@ -40,7 +40,7 @@ package struct PodResourceMetrics {
             ]
             let isWhole: Bool = amount.milliunits == .max || amount.milliunits % 1000 == 0
             return MetricFamily.Sample(
-                labels, isWhole ? .integer(amount.units) : .number(Double(amount.milliunits) / 1000))
+                labels, isWhole ? .integer(Int64(amount.units)) : .number(Double(amount.milliunits) / 1000))
         }
     }
 

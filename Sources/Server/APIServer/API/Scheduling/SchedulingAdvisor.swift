@@ -25,7 +25,7 @@ extension APIServer {
         guard let pod: CoreV1.Pod = try registry.find(namespace: operation.namespace, name: name) else {
             throw .notFound(GroupResource(resource: "pods"), name)
         }
-        guard !["Succeeded", "Failed"].contains(pod.status.phase) else {
+        guard !pod.hasEnded else {
             throw .badRequest("pod \(name) has finished: only pending and running pods have a placement")
         }
         return .tree(try await currentAdvisor().explain(pod).tree, status: 200)

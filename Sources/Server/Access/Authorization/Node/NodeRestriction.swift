@@ -72,7 +72,7 @@ public struct NodeRestriction: Sendable {
         guard let owner = owners.first, owner.apiVersion == "v1", owner.kind == "Node",
             owner.name == node
         else { return "\(mine) can only create pods with an owner reference set to itself" }
-        guard owner.controller == true else {
+        guard owner.isController else {
             return "\(mine) can only create pods with a controller owner reference set to itself"
         }
         if owner.blockOwnerDeletion == true {

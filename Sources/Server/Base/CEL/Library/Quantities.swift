@@ -96,7 +96,7 @@ extension Library {
 
     /// The value as an integer, if it fits in 64 bits.
     private static func whole(_ quantity: Quantity) -> Int64? {
-        let units = quantity.units
+        let units = Int64(quantity.units)
         return Quantity(Int(units)).compare(quantity) == 0 ? units : nil
     }
 

@@ -18,7 +18,7 @@ package final class CrashGuard: Sendable {
             guard let metadata = object?.objectMeta else { return nil }
             uid = metadata.uid
             generation = metadata.generation
-            isDeleted = metadata.deletionTimestamp != nil
+            isDeleted = metadata.isBeingDeleted
         }
     }
 

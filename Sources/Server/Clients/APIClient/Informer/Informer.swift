@@ -164,7 +164,7 @@ extension Informer.State {
         guard isSynced else { return false }
         switch condition {
         case .revision(let revision): return cache.revision >= revision
-        case .doomed(let key, let uid): return metadata(key, uid).map { $0.deletionTimestamp != nil } ?? true
+        case .doomed(let key, let uid): return metadata(key, uid).map(\.isBeingDeleted) ?? true
         case .gone(let key, let uid): return metadata(key, uid) == nil
         }
     }

@@ -29,14 +29,13 @@ public struct ObjectIndex: Hashable, Sendable {
 
     /// Objects by the uid of their controller.
     public static let controller = ObjectIndex("controller", reading: .ownerReferences) { object in
-        object.objectMeta.ownerReferences.filter { $0.controller == true }.map(\.uid)
+        object.objectMeta.controllerReference.map { [$0.uid] } ?? []
     }
 
     /// Objects of a namespace without a controller.
     public static let uncontrolled = ObjectIndex("uncontrolled", reading: .ownerReferences) { object in
         let metadata = object.objectMeta
-        let isControlled = metadata.ownerReferences.contains { $0.controller == true }
-        return isControlled ? [] : [metadata.namespace]
+        return metadata.controllerReference == nil ? [metadata.namespace] : []
     }
 
     /// Pods by the node they are bound to.

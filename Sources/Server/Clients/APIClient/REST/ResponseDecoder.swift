@@ -93,9 +93,8 @@ struct ResponseDecoder: Sendable {
         do { metadata = try Value(json: Array(members["metadata"] ?? ArraySlice("{}".utf8))) } catch {
             throw .noResponse("a list with invalid metadata: \(error)")
         }
-        let continuation: String = metadata.text("continue")
-        let version = ResourceVersion(metadata.text("resourceVersion")) ?? ResourceVersion(0)
-        return (parts, version, continuation.isEmpty ? nil : continuation)
+        let version = ResourceVersion(metadata.text("resourceVersion") ?? "") ?? ResourceVersion(0)
+        return (parts, version, metadata.text("continue"))
     }
 
     /// Decodes one frame of a watch. Returns nil, after a warning, for a change of an object that cannot be read.

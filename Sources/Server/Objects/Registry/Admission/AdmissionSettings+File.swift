@@ -63,26 +63,26 @@ extension AdmissionSettings {
     }
 
     private static func entries(_ file: Value) throws(ConfigurationError) -> [Entry] {
-        if file.setting("kind") != .string("AdmissionConfiguration") {
+        if file.field("kind") != .string("AdmissionConfiguration") {
             // In the oldest format, the file is the configuration of these plugins.
             let sections = [
                 ("ImagePolicyWebhook", ImagePolicyWebhook.section), ("PodNodeSelector", PodNodeSelector.section),
             ]
-            let present = sections.filter { file.setting($0.1) != .null }
+            let present = sections.filter { file.field($0.1) != .null }
             if !present.isEmpty { return present.map { Entry(name: $0.0, configuration: file) } }
         }
-        let hasOldGroup: Bool = file.setting("apiVersion") == .string("apiserver.k8s.io/v1alpha1")
+        let hasOldGroup: Bool = file.field("apiVersion") == .string("apiserver.k8s.io/v1alpha1")
         let maps: [ConfigurationMap] = try ConfigurationMap(
             file: file, kind: "AdmissionConfiguration",
             group: hasOldGroup ? "apiserver.k8s.io" : "apiserver.config.k8s.io",
             versions: ["v1", "v1alpha1"], fields: ["plugins"]
         ).maps("plugins", fields: ["name", "path", "configuration"])
-        guard case .list(let values) = file.setting("plugins") else { return [] }
+        guard case .list(let values) = file.field("plugins") else { return [] }
         var entries: [Entry] = []
         for (map, value) in zip(maps, values) {
             guard let name = try map.text("name") else { throw map.problem("name", "Required value") }
             entries.append(
-                Entry(name: name, path: try map.text("path") ?? "", configuration: value.setting("configuration")))
+                Entry(name: name, path: try map.text("path") ?? "", configuration: value.field("configuration")))
         }
         return entries
     }

@@ -40,11 +40,3 @@ extension ConfigurationMap {
             fields: [ImagePolicyWebhook.section, PodNodeSelector.section])
     }
 }
-
-extension Value {
-    /// Returns a member of a map; null if it is absent, or if this is not a map.
-    func setting(_ key: String) -> Value {
-        guard case .map(let map) = self else { return .null }
-        return map[key] ?? .null
-    }
-}

@@ -27,7 +27,7 @@ struct JobValidation: ReusablePlugin {
         }
         return try request.registry.all(SchedulingV1alpha2.PodGroup.self).filter { group in
             group.metadata.namespace == request.namespace
-                && group.metadata.ownerReferences.contains { $0.controller == true && $0.uid == job.metadata.uid }
+                && group.metadata.controllerReference?.uid == job.metadata.uid
         }
     }
 }

@@ -108,10 +108,10 @@ private struct Bounds {
     }
 
     /// Larger amounts are compared in whole units, smaller ones in thousandths.
-    private static let preciseUnitsMax = Int64.max / 1000
+    private static let preciseUnitsMax = SaturatingInt.max / 1000
 
     /// Returns an amount in a unit in which all three values fit.
-    private func value(_ quantity: Quantity) -> Int64 {
+    private func value(_ quantity: Quantity) -> SaturatingInt {
         let isPrecise = [request, limit, bound].allSatisfy { ($0?.units ?? 0) <= Self.preciseUnitsMax }
         return isPrecise ? quantity.milliunits : quantity.units
     }

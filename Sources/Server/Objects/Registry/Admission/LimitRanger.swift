@@ -48,7 +48,7 @@ struct LimitRanger: MutatingPlugin, ReusablePlugin {
     /// Returns the limit ranges for a request, by name.
     private func ranges(for request: AdmissionRequest) -> [CoreV1.LimitRange] {
         let ranges = request.registry.limitRanges.current(in: request.namespace)
-        guard !ranges.isEmpty, request.old?.metadata.deletionTimestamp == nil else { return [] }
+        guard !ranges.isEmpty, request.old?.metadata.isBeingDeleted != true else { return [] }
         return ranges.sorted { $0.metadata.name.precedes($1.metadata.name) }
     }
 

@@ -23,7 +23,7 @@ struct NamespaceLifecycle: MutatingPlugin, ReusablePlugin {
         guard let namespace = try await namespace(request) else {
             throw .notFound(GroupResource(Registry.namespaceType), request.namespace)
         }
-        guard namespace.metadata.deletionTimestamp != nil else { return }
+        guard namespace.metadata.isBeingDeleted else { return }
         throw .namespaceTerminating(
             request.operation.qualified, name: request.operation.name ?? request.object.metadata.name,
             namespace: request.namespace)

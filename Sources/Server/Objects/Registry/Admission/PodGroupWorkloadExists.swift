@@ -16,7 +16,7 @@ struct PodGroupWorkloadExists: ReusablePlugin {
         guard let workload = found else {
             throw request.refusal("PodGroup rejected: Workload \(name.quoted) not found")
         }
-        if workload.metadata.deletionTimestamp != nil {
+        if workload.metadata.isBeingDeleted {
             throw request.refusal("PodGroup rejected: Workload \(name.quoted) is being deleted")
         }
         let template = wanted.podGroupTemplateName

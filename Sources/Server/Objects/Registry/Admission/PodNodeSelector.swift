@@ -50,7 +50,7 @@ struct PodNodeSelector: MutatingPlugin, OptionalPlugin, ConfigurablePlugin, Reus
     func read(_ configuration: Value, into settings: inout AdmissionSettings) throws(ConfigurationError) {
         let file = try ConfigurationMap(unversioned: configuration)
         guard file.has(Self.section) else { return }
-        guard case .map(let map) = configuration.setting(Self.section) else {
+        guard case .map(let map) = configuration.field(Self.section) else {
             throw file.problem(Self.section, "must be a map")
         }
         for entry in map.entries where entry.value != .null {

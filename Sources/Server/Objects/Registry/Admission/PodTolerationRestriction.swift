@@ -60,7 +60,7 @@ struct PodTolerationRestriction: MutatingPlugin, OptionalPlugin, ConfigurablePlu
             versions: ["v1alpha1"], fields: ["default", "whitelist"])
         func checked(_ field: String) throws(ConfigurationError) -> [CoreV1.Toleration] {
             _ = try file.maps(field, fields: ["key", "operator", "value", "effect", "tolerationSeconds"])
-            let tolerations = try Self.tolerations(configuration.setting(field))
+            let tolerations = try Self.tolerations(configuration.field(field))
             let pod = CoreV1.Pod { $0.spec.tolerations = tolerations }
             let errors = ObjectRules.validate(pod.tree, old: nil, ValidationContext(now: Timestamp(seconds: 0)))
                 .filter { $0.field.hasPrefix("spec.tolerations") }

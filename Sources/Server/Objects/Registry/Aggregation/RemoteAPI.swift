@@ -31,8 +31,8 @@ package struct RemoteAPI: Hashable, Sendable {
         (groupPriority, versionPriority) = (spec.groupPriorityMinimum, spec.versionPriority)
         (namespace, service, port) = (reference.namespace, reference.name, reference.port ?? 443)
         (authoritiesPEM, isCertificateChecked) = (spec.caBundle, !spec.insecureSkipTLSVerify)
-        let condition = object.status.conditions.first { $0.type == "Available" }
-        unavailability = condition?.status == "True" ? nil : condition?.reason ?? "UnknownReason"
+        let condition = object.status.conditions.find("Available")
+        unavailability = condition?.isTrue == true ? nil : condition?.reason ?? "UnknownReason"
     }
 }
 

@@ -34,13 +34,13 @@ struct CustomEntry: Sendable {
             omitting: ApiextensionsV1.CustomResourceValidation.messageType)
         let definition = ApiextensionsV1.CustomResourceDefinition(unchecked: tree)
         let versions = try ObjectCodec.parts(at: [2, 7], of: bytes)
-        let isAccepted = definition.status.isTrue("NamesAccepted")
-        isEstablished = definition.status.isTrue("Established")
+        let isAccepted = definition.status.conditions.isTrue("NamesAccepted")
+        isEstablished = definition.status.conditions.isTrue("Established")
         facts = Facts(
             uid: definition.metadata.uid, spec: definition.spec, names: definition.status.acceptedNames,
             schemas: try Self.fingerprints(of: versions, in: bytes),
             isServed: isAccepted || isEstablished)
-        let isTerminating = definition.metadata.deletionTimestamp != nil
+        let isTerminating = definition.metadata.isBeingDeleted
         if let before, before.facts == facts {
             (kind, definitions, storage) = (before.kind, before.definitions, before.storage)
         } else {
@@ -142,13 +142,6 @@ extension StructuralSchema {
             let compiled = try? StructuralSchema(version: tree)
         else { return .open }
         return compiled
-    }
-}
-
-extension ApiextensionsV1.CustomResourceDefinitionStatus {
-    /// Whether a condition is true.
-    func isTrue(_ condition: String) -> Bool {
-        conditions.contains { $0.type == condition && $0.status == "True" }
     }
 }
 

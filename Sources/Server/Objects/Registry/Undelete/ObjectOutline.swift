@@ -6,7 +6,7 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
     package var uid: String = ""
     /// By UID.
     package var owners: [String] = []
-    package var isTerminating: Bool = false
+    package var isBeingDeleted: Bool = false
     package var exclusion: Exclusion?
     package var detail: Detail?
     // Earlier versions omit the following fields.
@@ -53,7 +53,7 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
         )
         uid = metadata.uid
         owners = metadata.ownerReferences.map(\.uid)
-        isTerminating = metadata.deletionTimestamp != nil
+        isBeingDeleted = metadata.isBeingDeleted
         switch key.collection {
         case "core/pods":
             exclusion = owners.isEmpty ? .lost(reason: "pods are not undeleted: create it again") : .transient
@@ -77,14 +77,14 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
             clusterRole = binding.roleRef.name
         case "batch/jobs":
             let job: BatchV1.Job = try Self.view(bytes)
-            let reached = job.status.conditions.filter { $0.status == "True" }.map(\.type)
+            let reached = job.status.conditions.filter { $0.isTrue }.map(\.type)
             if !reached.contains("Complete"), !reached.contains("Failed") { detail = .unfinishedJob }
         case "apiextensions.k8s.io/customresourcedefinitions":
             let definition: ApiextensionsV1.CustomResourceDefinition = try Self.view(bytes)
             let names = definition.spec.names
             detail = .definition(
                 names: [names.plural, names.singular, names.kind.lowercased()] + names.shortNames,
-                isEstablished: definition.status.isTrue("Established"))
+                isEstablished: definition.status.conditions.isTrue("Established"))
         default: if Self.transientCollections.contains(key.collection) { exclusion = .transient }
         }
         if key.namespace.isEmpty {
@@ -92,7 +92,7 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
             let found: [String?] = try Self.namespaces(in: bytes, at: key) + releases
             namespaces = Set(found.compactMap { $0 })
         }
-        if isTerminating, exclusion == nil {
+        if isBeingDeleted, exclusion == nil {
             exclusion = .lost(reason: "it was already being deleted: use an earlier snapshot")
         }
     }

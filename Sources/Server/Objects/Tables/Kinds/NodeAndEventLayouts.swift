@@ -46,8 +46,8 @@ extension TableLayout {
 
 extension CoreV1.Node {
     fileprivate var shownStatus: String {
-        let ready = status.conditions.first { $0.type == "Ready" }
-        let state = ready.map { $0.status == "True" ? "Ready" : "NotReady" } ?? "Unknown"
+        let ready = status.readyCondition
+        let state = ready.map { $0.isTrue ? "Ready" : "NotReady" } ?? "Unknown"
         return spec.unschedulable ? state + ",SchedulingDisabled" : state
     }
 

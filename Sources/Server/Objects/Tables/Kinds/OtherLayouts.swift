@@ -37,7 +37,7 @@ extension TableLayout {
                         return resource.resource + (resource.group.isEmpty ? "" : ".\(resource.group)")
                     },
                     .string("Status") { row in
-                        row.subject.status.conditions.last { $0.status == "True" }?.type ?? "Unknown"
+                        row.subject.status.conditions.last { $0.isTrue }?.type ?? "Unknown"
                     },
                 ]),
             of(
@@ -58,7 +58,7 @@ extension TableLayout {
                         },
                         .age,
                         .string("MissingPL") { row in
-                            row.subject.status.conditions.first { $0.type == "Dangling" }?.status ?? "?"
+                            row.subject.status.conditions.find("Dangling")?.status ?? "?"
                         },
                     ]
                 ).ordered { (one: FlowcontrolV1.FlowSchema, other: FlowcontrolV1.FlowSchema) in
@@ -149,22 +149,22 @@ extension FlowcontrolV1.PriorityLevelConfigurationSpec {
 
 extension SchedulingV1alpha2.PodGroup {
     fileprivate var state: String {
-        if let disruption = status.conditions.first(where: { $0.type == "DisruptionTarget" }) {
+        if let disruption = status.conditions.find("DisruptionTarget") {
             return disruption.reason
         }
-        guard let placing = status.conditions.first(where: { $0.type == "PodGroupScheduled" }) else {
+        guard let placing = status.conditions.find("PodGroupScheduled") else {
             return "Pending"
         }
-        return placing.status == "True" ? "Scheduled" : "Unschedulable"
+        return placing.isTrue ? "Scheduled" : "Unschedulable"
     }
 }
 
 extension ResourceV1.ResourceClaim {
     fileprivate var state: String {
         var states: [String] = []
-        if metadata.deletionTimestamp != nil { states.append("deleted") }
+        if metadata.isBeingDeleted { states.append("deleted") }
         if status.allocation == nil {
-            if metadata.deletionTimestamp == nil { states.append("pending") }
+            if !metadata.isBeingDeleted { states.append("pending") }
         } else {
             states.append("allocated")
             if !status.reservedFor.isEmpty { states.append("reserved") }
@@ -175,10 +175,10 @@ extension ResourceV1.ResourceClaim {
 
 extension ApiregistrationV1.APIService {
     fileprivate var availability: String {
-        guard let condition = status.conditions.first(where: { $0.type == "Available" }) else {
+        guard let condition = status.conditions.find("Available") else {
             return unknown
         }
-        return condition.status == "True" ? "True" : "\(condition.status) (\(condition.reason))"
+        return condition.isTrue ? "True" : "\(condition.status) (\(condition.reason))"
     }
 }
 

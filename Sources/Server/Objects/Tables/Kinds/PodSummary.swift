@@ -25,14 +25,14 @@ struct PodSummary {
                 .filter { $0.restartPolicy == "Always" }.map(\.name))
         total += sidecars.count
         let (isInitializing, ofSidecars) = readInitContainers(sidecars)
-        if !isInitializing || status.has("Initialized") {
+        if !isInitializing || status.conditions.findTrue("Initialized") != nil {
             (restarts, lastRestart) = ofSidecars
             readContainers()
         }
-        guard pod.metadata.deletionTimestamp != nil else { return }
+        guard pod.metadata.isBeingDeleted else { return }
         if status.reason == "NodeLost" {
             reason = "Unknown"
-        } else if status.phase != "Succeeded", status.phase != "Failed" {
+        } else if !status.hasEnded {
             reason = "Terminating"
         }
     }
@@ -86,7 +86,7 @@ struct PodSummary {
         }
         // The first container has completed, but others may run or have failed.
         guard reason == "Completed" else { return }
-        if isRunning, pod.status.has("Ready") {
+        if isRunning, pod.status.conditions.findTrue("Ready") != nil {
             reason = "Running"
         } else {
             reason = failure ?? (isRunning ? "NotReady" : reason)
@@ -105,15 +105,9 @@ struct PodSummary {
     var readinessGates: String {
         let gates = pod.spec.readinessGates
         guard !gates.isEmpty else { return nothing }
-        let met = Set(pod.status.conditions.filter { $0.status == "True" }.map(\.type))
+        let met = Set(pod.status.conditions.filter { $0.isTrue }.map(\.type))
         let open = gates.count { met.contains($0.conditionType) }
         return "\(open)/\(gates.count)"
-    }
-}
-
-extension CoreV1.PodStatus {
-    fileprivate func has(_ condition: String) -> Bool {
-        conditions.contains { $0.type == condition && $0.status == "True" }
     }
 }
 

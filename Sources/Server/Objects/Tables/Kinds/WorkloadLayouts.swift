@@ -93,22 +93,19 @@ extension TableLayout {
 extension MetaV1.ObjectMeta {
     /// The object's controller: `statefulset.apps/web`.
     fileprivate var controller: String? {
-        guard let owner = ownerReferences.first(where: { $0.controller == true })
-        else { return nil }
+        guard let owner = controllerReference else { return nil }
         let group = owner.apiVersion.split(separator: "/").dropLast().first.map { ".\($0)" } ?? ""
         return "\(owner.kind.lowercased())\(group)/\(owner.name)"
     }
 }
 
 extension BatchV1.Job {
-    private func has(_ condition: String) -> Bool {
-        status.conditions.contains { $0.type == condition && $0.status == "True" }
-    }
+    private func has(_ condition: String) -> Bool { status.conditions.findTrue(condition) != nil }
 
     fileprivate var shownStatus: String {
         if has("Complete") { return "Complete" }
         if has("Failed") { return "Failed" }
-        if metadata.deletionTimestamp != nil { return "Terminating" }
+        if metadata.isBeingDeleted { return "Terminating" }
         for state in ["Suspended", "FailureTarget", "SuccessCriteriaMet"] where has(state) {
             return state
         }

@@ -211,7 +211,7 @@ struct DefinitionOptions {
 
     /// Whether invalid certificates are allowed: before the definition is established, or if the old one is invalid.
     var allowsUnreadableCertificates: Bool {
-        guard let old, old.status.conditions.contains(where: { $0.type == "Established" && $0.status == "True" })
+        guard let old, old.status.conditions.isTrue("Established")
         else { return true }
         return old.spec.conversion?.webhook?.clientConfig?.hasUnreadableCertificates == true
     }

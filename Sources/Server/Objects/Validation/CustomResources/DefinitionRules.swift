@@ -83,7 +83,7 @@ enum DefinitionRules {
         func compare(_ field: String, _ new: String, _ old: String) {
             if new != old { errors.invalid("spec.\(field)", new, "field is immutable") }
         }
-        if old.status.conditions.contains(where: { $0.type == "Established" && $0.status == "True" }) {
+        if old.status.conditions.isTrue("Established") {
             compare("scope", new.spec.scope, old.spec.scope)
             compare("names.kind", new.spec.names.kind, old.spec.names.kind)
         }

@@ -25,7 +25,7 @@ struct ListUniqueness {
         guard old != value else { return }
         switch value {
         case .map(let map):
-            let former: ValueMap? = if case .map(let former)? = old { former } else { nil }
+            let former: ValueMap? = old?.asMap
             check(map, skipping: former, node, path)
         case .list(let list):
             switch node.listType {

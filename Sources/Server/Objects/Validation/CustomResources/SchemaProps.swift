@@ -9,7 +9,7 @@ extension ApiextensionsV1.JSONSchemaProps {
     private static let propertiesField = messageType.field("properties")?.number ?? 0
 
     private var propertyMap: ValueMap {
-        if case .map(let map)? = tree[Self.propertiesField] { map } else { ValueMap() }
+        tree[Self.propertiesField]?.asMap ?? ValueMap()
     }
 
     var hasProperties: Bool { !propertyMap.isEmpty }

@@ -86,7 +86,7 @@ enum ContainerLists {
 
     // MARK: Shared parts
 
-    private static func list(_ value: Value?) -> [Value] { if case .list(let list)? = value { list } else { [] } }
+    private static func list(_ value: Value?) -> [Value] { value?.asList ?? [] }
 
     private static func names(in containers: Value?) -> [String] {
         list(containers).compactMap { element in

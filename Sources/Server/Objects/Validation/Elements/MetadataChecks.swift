@@ -36,7 +36,7 @@ enum MetadataChecks {
     static func update(
         _ new: MetaV1.ObjectMeta, _ old: MetaV1.ObjectMeta, _ errors: inout ErrorCollector
     ) {
-        if old.deletionTimestamp != nil { noNewFinalizers(new.finalizers, old.finalizers, &errors) }
+        if old.isBeingDeleted { noNewFinalizers(new.finalizers, old.finalizers, &errors) }
         if new.resourceVersion.isEmpty {
             errors.invalid("resourceVersion", "", "must be specified for an update")
         }
@@ -139,7 +139,7 @@ enum MetadataChecks {
         errors.at("ownerReferences") { errors in
             for owner in owners where Budget.spend(steps: 5) {
                 self.owner(owner, &errors)
-                guard owner.controller == true else { continue }
+                guard owner.isController else { continue }
                 if let controller {
                     errors.invalid(
                         nil, JSONValue(owners.value),

@@ -173,7 +173,7 @@ enum ResourceChecks {
         let isCount = whole.contains(name) || name.hasPrefix("count/") || isExtended(name)
         guard isCount else { return }
         // As in Kubernetes, an amount whose thousandths overflow counts as an integer.
-        let milli: Int64 = quantity.milliunits
+        let milli: SaturatingInt = quantity.milliunits
         if milli % 1000 != 0, milli != .max, milli != .min {
             errors.invalid(nil, quantity.text, "must be an integer")
         }

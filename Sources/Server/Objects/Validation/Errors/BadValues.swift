@@ -13,7 +13,7 @@ struct JSONValue: BadValue {
     init(_ value: Value?) { self.value = value }
     init(_ view: (some FieldValue)?) { value = view?.value }
 
-    var rejectedString: String? { if case .string(let text)? = value { text } else { nil } }
+    var rejectedString: String? { value?.asString }
 
     var rendered: String {
         guard let value else { return "null" }

@@ -58,7 +58,7 @@ enum DeviceClaimChecks {
     private static func devices(_ request: Message, _ errors: inout ErrorCollector) {
         // The fields that this reads have the same names in both types, though not the same numbers.
         func text(_ name: String) -> String {
-            if case .string(let text)? = request[name] { text } else { "" }
+            request[name]?.asString ?? ""
         }
         let name = text("deviceClassName")
         if name.isEmpty {

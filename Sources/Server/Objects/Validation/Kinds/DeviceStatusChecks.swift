@@ -20,7 +20,7 @@ enum DeviceStatusChecks {
             if !status.reservedFor.isEmpty {
                 if status.allocation == nil {
                     errors.forbidden("reservedFor", "may not be specified when `allocated` is not set")
-                } else if new.metadata.deletionTimestamp != nil,
+                } else if new.metadata.isBeingDeleted,
                     !Set(status.reservedFor).isSubset(of: before.reservedFor)
                 {
                     errors.forbidden(

@@ -136,7 +136,7 @@ enum JobRules {
         if new == old { return }
         let wasSuspended = oldJob.spec.suspend == true
         var template = new
-        let isSuspended = oldJob.status.conditions.contains { $0.type == "Suspended" && $0.status == "True" }
+        let isSuspended = oldJob.status.conditions.findTrue("Suspended") != nil
         if wasSuspended, oldJob.status.startTime == nil || isSuspended, oldJob.status.active == 0 {
             template.metadata = old.metadata
             template.spec.nodeSelector = old.spec.nodeSelector

@@ -20,7 +20,7 @@ struct JobStatusChecks {
     }
 
     private static func isTrue(_ type: String, _ status: BatchV1.JobStatus) -> Bool {
-        status.conditions.contains { $0.type == type && $0.status == "True" }
+        status.conditions.findTrue(type) != nil
     }
     private func isTrue(_ type: String) -> Bool { Self.isTrue(type, new) }
     private func hasChanged(_ types: String...) -> Bool {

@@ -25,9 +25,9 @@ enum NamespaceRules {
             }
             namespace.checkStatus = { new, _, errors in
                 let phase = new.status.phase
-                if new.metadata.deletionTimestamp == nil, phase != "Active" {
+                if !new.metadata.isBeingDeleted, phase != "Active" {
                     errors.invalid("status.Phase", phase, "may only be 'Active' if `deletionTimestamp` is empty")
-                } else if new.metadata.deletionTimestamp != nil, phase != "Terminating" {
+                } else if new.metadata.isBeingDeleted, phase != "Terminating" {
                     errors.invalid(
                         "status.Phase", phase,
                         "may only be 'Terminating' if `deletionTimestamp` is not empty")

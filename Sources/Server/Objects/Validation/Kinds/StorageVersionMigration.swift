@@ -50,6 +50,6 @@ enum StorageVersionMigrationRules {
     }
 
     private static func ended(_ status: StoragemigrationV1beta1.StorageVersionMigrationStatus) -> Set<String> {
-        Set(status.conditions.filter { ["Succeeded", "Failed"].contains($0.type) && $0.status == "True" }.map(\.type))
+        Set(status.conditions.filter { ["Succeeded", "Failed"].contains($0.type) && $0.isTrue }.map(\.type))
     }
 }

@@ -51,9 +51,10 @@ extension CommandRun {
         }
         let confirmed = Set(report.pods.filter(\.isConfirmed).map(\.uid))
         rebalancer.progress.unplaced.leaving =
-            present.filter { confirmed.contains($0.metadata.uid) && !$0.isTerminating }.map(PodMove.init(leaving:))
+            present.filter { confirmed.contains($0.metadata.uid) && !$0.metadata.isBeingDeleted }.map(
+                PodMove.init(leaving:))
         rebalancer.progress.unplaced.ended = Set(present.filter(\.hasEnded).map(\.metadata.uid))
-        for pod in present where pod.isTerminating {
+        for pod in present where pod.metadata.isBeingDeleted {
             terminating.insert(pod.metadata.uid)
             // The ReplicaSet deletes the old pod of a surge with the pod's own grace period.
             guard let seconds = drain.gracePeriodSeconds, pod.metadata.deletionGracePeriodSeconds ?? 0 > max(seconds, 1)
@@ -83,22 +84,25 @@ extension MoveSettings.Drain {
     fileprivate func ignores(_ pod: CoreV1.Pod, now: Timestamp) -> Bool {
         if let overdueMax, let due = pod.metadata.deletionTimestamp, now - due > overdueMax { return true }
         return pod.metadata.annotation(CoreV1.Pod.mirrorAnnotation) != nil
-            || ignoresDaemonSets && pod.controller?.kind == "DaemonSet" && !pod.hasEnded
+            || ignoresDaemonSets && pod.metadata.controllerReference?.kind == "DaemonSet" && !pod.hasEnded
     }
 
     func missingFlag(for pod: CoreV1.Pod) -> String? {
         guard !pod.hasEnded else { return nil }
-        if pod.controller?.kind == "DaemonSet" { return "it belongs to a DaemonSet; use --ignore-daemonsets" }
+        if pod.metadata.controllerReference?.kind == "DaemonSet" {
+            return "it belongs to a DaemonSet; use --ignore-daemonsets"
+        }
         if !deletesEmptyDirData, pod.spec.volumes.contains(where: { $0.volumeSource.emptyDir != nil }) {
             return "it has an emptyDir, whose data would be lost; use --delete-emptydir-data"
         }
-        return pod.controller == nil && !evictsBarePods ? "no controller would replace it; use --force" : nil
+        return pod.metadata.controllerReference == nil && !evictsBarePods
+            ? "no controller would replace it; use --force" : nil
     }
 }
 
 extension MoveReport.Pod {
     init(_ pod: CoreV1.Pod, _ way: MoveReport.Way, _ reason: String) {
-        let owner: MetaV1.OwnerReference? = pod.controller
+        let owner: MetaV1.OwnerReference? = pod.metadata.controllerReference
         self.init(
             name: pod.name, from: pod.spec.nodeName, way: way,
             workload: "\(owner?.kind ?? "Pod") \(pod.metadata.namespace)/\(owner?.name ?? pod.metadata.name)",

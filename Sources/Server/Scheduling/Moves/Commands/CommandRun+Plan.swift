@@ -108,7 +108,7 @@ extension CommandRun {
                 report.lacksConsent = true
                 report.pods.removeAll { $0.uid == uid }
                 report.pods.append(MoveReport.Pod(pod, .stay, problem))
-            } else if pod.isTerminating {
+            } else if pod.metadata.isBeingDeleted {
                 if !planned.contains(uid) {
                     report.pods.append(MoveReport.Pod(pod, .eviction, "it is terminating already"))
                 }

@@ -166,7 +166,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         defer { if report.pods.count(where: \.hasLeft) > before { lastProgressAt = now } }
         if let drain = settings.drain { return await refresh(drain) }
         let left: [Bool]? = await rebalancer.ask { [pods = report.pods] engine, _ in
-            pods.map { pod in engine.pod(named: pod.name).map { $0.uid != pod.uid || $0.isTerminating } ?? true }
+            pods.map { pod in engine.pod(named: pod.name).map { $0.uid != pod.uid || $0.isBeingDeleted } ?? true }
         }
         for (index, hasLeft) in (left ?? []).enumerated() { report.pods[index].hasLeft = hasLeft }
         return left != nil

@@ -34,7 +34,7 @@ struct LeavingPod: Sendable {
         owner = move.uid
         guard let pod = engine.pod(named: move.pod), pod.uid == move.uid else { return }
         workload = pod.workloadTitle
-        isActive = !pod.isTerminating
+        isActive = !pod.isBeingDeleted
         outages = engine.outages(byRemoving: pod, replacement: nil, after: departures)
         guard let uid = pod.owner else { return }
         controller = conditions.owners[uid]

@@ -56,14 +56,14 @@ extension APIClient {
 
     /// Returns nil unless the pod belongs to a Deployment's ReplicaSet.
     func replicaSet(of pod: CoreV1.Pod) async throws(APIError) -> AppsV1.ReplicaSet? {
-        guard let owner = pod.controller, owner.kind == "ReplicaSet" else { return nil }
+        guard let owner = pod.metadata.controllerReference, owner.kind == "ReplicaSet" else { return nil }
         let set = try await get(AppsV1.ReplicaSet.self, namespace: pod.metadata.namespace, name: owner.name)
         return set.metadata.uid == owner.uid && set.deploymentReference != nil ? set : nil
     }
 
     func pods(of set: AppsV1.ReplicaSet) async throws(APIError) -> [CoreV1.Pod] {
         try await list(CoreV1.Pod.self, namespace: set.metadata.namespace, Self.selection(set.spec.selector))
-            .filter { $0.controller?.uid == set.metadata.uid }
+            .filter { $0.metadata.controllerReference?.uid == set.metadata.uid }
     }
 
     /// Selects at least the pods that the selector does.
@@ -86,7 +86,7 @@ extension APIClient {
 
     /// Returns nil for Jobs and custom controllers.
     private func owner(of pod: CoreV1.Pod) async throws(APIError) -> PodOwner? {
-        guard let owner = pod.controller else { return nil }
+        guard let owner = pod.metadata.controllerReference else { return nil }
         let namespace: String = pod.metadata.namespace
         switch (owner.apiVersion, owner.kind) {
         case ("apps/v1", "ReplicaSet"):

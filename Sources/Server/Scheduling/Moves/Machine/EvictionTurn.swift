@@ -67,11 +67,14 @@ struct EvictionTurn {
     }
 
     func obstacle(among pods: [CoreV1.Pod]) -> Obstacle? {
-        guard let pod = pods.first(where: { $0.metadata.uid == move.uid }), let owner = pod.controller?.uid,
-            pod.readyCondition != nil
+        guard let pod = pods.first(where: { $0.metadata.uid == move.uid }),
+            let owner = pod.metadata.controllerReference?.uid,
+            pod.isReady
         else { return nil }
-        let siblings: [CoreV1.Pod] = pods.filter { $0.controller?.uid ?? "" == owner && $0.metadata.uid != move.uid }
-        let others: [CoreV1.Pod] = siblings.filter { !$0.isTerminating && $0.readyCondition != nil }
+        let siblings: [CoreV1.Pod] = pods.filter {
+            $0.metadata.controllerReference?.uid ?? "" == owner && $0.metadata.uid != move.uid
+        }
+        let others: [CoreV1.Pod] = siblings.filter { !$0.metadata.isBeingDeleted && $0.isReady }
         if others.count + 1 < replicas, siblings.contains(where: isInTransition) {
             return Obstacle(message: "a pod of its workload is starting or ending, to avoid downtime")
         }
@@ -94,7 +97,8 @@ struct EvictionTurn {
     /// Whether a pod was made during this run, from the same template. It shows what admission does even if a full quota
     /// has rejected the dry run.
     private func isReplacement(_ other: CoreV1.Pod, like pod: CoreV1.Pod) -> Bool {
-        let revision: String = pod.controller?.kind == "StatefulSet" ? "controller-revision-hash" : "pod-template-hash"
+        let revision: String =
+            pod.metadata.controllerReference?.kind == "StatefulSet" ? "controller-revision-hash" : "pod-template-hash"
         guard let label = pod.metadata.label(revision), other.metadata.label(revision) == label else { return false }
         return other.metadata.creationTimestamp ?? .zero >= request.startedAt.wholeSeconds
     }
@@ -102,7 +106,7 @@ struct EvictionTurn {
     /// Whether a pod is about to end or to become ready.
     private func isInTransition(_ pod: CoreV1.Pod) -> Bool {
         if let due = pod.metadata.deletionTimestamp { return now - due < Self.placementMax }
-        guard pod.readyCondition == nil, !pod.hasEnded, !pod.hasRestarted, pod.startFailure == nil else { return false }
+        guard !pod.isReady, !pod.hasEnded, !pod.hasRestarted, pod.startFailure == nil else { return false }
         let limit: Duration = pod.spec.nodeName.isEmpty ? Self.placementMax : .seconds(workload.startSecondsMax)
         let createdAt: Timestamp = pod.metadata.creationTimestamp ?? .zero
         let isRecent: Bool =
@@ -117,7 +121,7 @@ struct EvictionTurn {
 
     /// Any newer pod may be a replacement. A node whose clock is far ahead does not hold the run up.
     private func isOnProbation(_ other: CoreV1.Pod, beside pod: CoreV1.Pod) -> Bool {
-        guard let readyAt = other.readyCondition?.lastTransitionTime,
+        guard let readyAt = other.trueReadyCondition?.lastTransitionTime,
             other.metadata.creationTimestamp ?? .zero > pod.metadata.creationTimestamp ?? .zero
         else { return false }
         return probation > .zero && now - readyAt < probation && readyAt.seconds < now.seconds + Self.markSeconds

@@ -23,7 +23,7 @@ struct MoveFailures {
     private var generation: Int?
 
     init(_ status: MartletSchedulingV1.SchedulingPolicyStatus?) {
-        pause = status?.conditions.first { $0.type == Self.conditionType && $0.status == "True" }
+        pause = status?.conditions.findTrue(Self.conditionType)
         skipped = status?.rebalance?.skipped ?? []
         generation = pause?.observedGeneration
     }

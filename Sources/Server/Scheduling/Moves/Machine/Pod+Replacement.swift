@@ -12,12 +12,6 @@ extension CoreV1.Pod {
         "CreateContainerError", "RunContainerError", "CrashLoopBackOff",
     ]
 
-    var hasEnded: Bool { ["Succeeded", "Failed"].contains(status.phase) }
-
-    var isTerminating: Bool { metadata.deletionTimestamp != nil }
-
-    var controller: MetaV1.OwnerReference? { metadata.ownerReferences.first { $0.controller == true } }
-
     var name: PodName { PodName(metadata.namespace, metadata.name) }
 
     /// Why the kubelet cannot start one of its containers.

@@ -40,7 +40,7 @@ extension RebalancedCluster {
         var trial: MoveTrial = MoveTrial()
         if let set, move.hasTarget {
             trial = try await trySurge(move, of: old, in: set)
-        } else if move.hasTarget || old.controller != nil && !old.hasEnded {
+        } else if move.hasTarget || old.metadata.controllerReference != nil && !old.hasEnded {
             trial = try await tryReplacement(of: old, move, terms)
         }
         if let set, !move.hasTarget {

@@ -61,7 +61,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
             guard let name = entry.replacement else { continue }
             do throws(APIError) {
                 let pod: CoreV1.Pod? = try await cluster.client.pod(named: PodName(entry.move.pod.namespace, name))
-                if let pod, pod.readyCondition != nil { times[entry.move.uid] = cluster.timeUnchanged(pod) }
+                if let pod, pod.isReady { times[entry.move.uid] = cluster.timeUnchanged(pod) }
             } catch { cluster.warn("the probation of \(name) begins again: \(error.message)") }
         }
         return times

@@ -24,6 +24,6 @@ struct RebalanceReport: Sendable {
     }
 
     private static func pause(in policy: MartletSchedulingV1.SchedulingPolicy) -> MetaV1.Condition? {
-        policy.status.conditions.first { $0.type == MoveFailures.conditionType }
+        policy.status.conditions.find(MoveFailures.conditionType)
     }
 }

@@ -69,11 +69,11 @@ struct Detachment: Equatable, Sendable {
         let replacements: [CoreV1.Pod] = seen.pods.filter(record.isReplacement)
         // After a scale-up, there are several, and any of them will do.
         let new: CoreV1.Pod? =
-            replacements.first { $0.metadata.uid == readiness?.uid && $0.readyCondition != nil }
-            ?? replacements.first { $0.readyCondition != nil } ?? replacements.first { !$0.spec.nodeName.isEmpty }
+            replacements.first { $0.metadata.uid == readiness?.uid && $0.isReady }
+            ?? replacements.first { $0.isReady } ?? replacements.first { !$0.spec.nodeName.isEmpty }
             ?? replacements.first
         follow(new, seen, now: now)
-        guard let old = seen.old, old.metadata.uid == move.uid, !old.isTerminating else {
+        guard let old = seen.old, old.metadata.uid == move.uid, !old.metadata.isBeingDeleted else {
             guard let new, !new.spec.nodeName.isEmpty, ending == nil else { return .end(ending ?? .forget) }
             return .end(.complete(replacement: new.metadata.name, node: new.spec.nodeName, isSourceFree: false))
         }
@@ -92,7 +92,7 @@ struct Detachment: Equatable, Sendable {
             if now - since > Self.blockedMax {
                 return .end(.stays(move, "it cannot be given back to its ReplicaSet; run the command again", .ofPod))
             }
-            return .giveBack(old, discarding: old.readyCondition != nil && seen.isSourceHealthy ? replacements : [])
+            return .giveBack(old, discarding: old.isReady && seen.isSourceHealthy ? replacements : [])
         }
         guard let new, provenFor(seen, now: now) != nil else { return lease.isDue(now: now) ? .renew(old) : .wait }
         return obstacle != nil && lease.isDue(now: now) ? .renew(old) : .evict(replacement: new)
@@ -100,7 +100,7 @@ struct Detachment: Equatable, Sendable {
 
     private mutating func follow(_ new: CoreV1.Pod?, _ seen: Observation, now: Timestamp) {
         if new?.spec.nodeName.isEmpty == false { placedAt = placedAt ?? now }
-        guard let new, let ready = new.readyCondition, !seen.failedNodes.contains(new.spec.nodeName) else {
+        guard let new, let ready = new.trueReadyCondition, !seen.failedNodes.contains(new.spec.nodeName) else {
             readiness = nil
             obstacle = new?.unschedulability == nil ? nil : "no node has room for its replacement"
             return

@@ -31,7 +31,8 @@ struct DetachmentRecord: Equatable, Sendable {
     init?(on pod: CoreV1.Pod) {
         let words: [String] = (pod.metadata.annotation(MoveAnnotation.detached) ?? "").split(separator: " ").map(
             String.init)
-        guard pod.metadata.label(SurgeRecord.moverLabel) == SurgeRecord.Mover.command.rawValue, !pod.isTerminating,
+        guard pod.metadata.label(SurgeRecord.moverLabel) == SurgeRecord.Mover.command.rawValue,
+            !pod.metadata.isBeingDeleted,
             words.count >= 3, let seconds = Int64(words[2]),
             // The name becomes part of a path.
             !words[0].contains("/"), !words[0].hasPrefix(".")
@@ -50,7 +51,9 @@ struct DetachmentRecord: Equatable, Sendable {
 
     /// Whether the set has created this pod since, and it may still serve.
     func isReplacement(_ pod: CoreV1.Pod) -> Bool {
-        guard pod.controller?.uid == setUID, !pod.isTerminating, !pod.hasEnded else { return false }
+        guard pod.metadata.controllerReference?.uid == setUID, !pod.metadata.isBeingDeleted, !pod.hasEnded else {
+            return false
+        }
         return pod.createdAtSeconds > newestSeconds
             || pod.createdAtSeconds == newestSeconds && !newest.contains(Self.suffix(of: pod))
     }

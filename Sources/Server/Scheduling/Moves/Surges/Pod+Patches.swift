@@ -21,7 +21,7 @@ extension CoreV1.Pod {
         ]
         if let controller {
             let owners: [MetaV1.OwnerReference] =
-                metadata.ownerReferences.filter { $0.controller != true } + [controller]
+                metadata.ownerReferences.filter { !$0.isController } + [controller]
             fields.append(#""ownerReferences":\#(json(.list(owners.map { .message($0.tree) })))"#)
         }
         return Patch(.merge, json: #"{"metadata":{\#(fields.joined(separator: ","))}}"#)
@@ -45,7 +45,7 @@ extension MetaV1.OwnerReference {
 extension AppsV1.ReplicaSet {
     /// The controller of a pod that this set is to ignore. Blocking its deletion would need a further permission.
     var deploymentReference: MetaV1.OwnerReference? {
-        var reference: MetaV1.OwnerReference? = metadata.ownerReferences.first { $0.controller == true }
+        var reference: MetaV1.OwnerReference? = metadata.controllerReference
         reference?.blockOwnerDeletion = nil
         return reference
     }

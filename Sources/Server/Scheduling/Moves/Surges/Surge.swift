@@ -70,17 +70,19 @@ struct Surge: Equatable, Sendable {
     mutating func step(_ observed: Observation, now: Timestamp) -> Action {
         var seen: Observation = observed
         let remaining: CoreV1.Pod? = seen.old?.metadata.uid == move.uid ? seen.old : nil
-        seen.old = remaining.flatMap { $0.isTerminating || $0.hasEnded ? nil : $0 }
+        seen.old = remaining.flatMap { $0.metadata.isBeingDeleted || $0.hasEnded ? nil : $0 }
         seen.new = seen.new.flatMap {
-            $0.isTerminating || $0.metadata.annotation(MoveAnnotation.replaces) != move.uid ? nil : $0
+            $0.metadata.isBeingDeleted || $0.metadata.annotation(MoveAnnotation.replaces) != move.uid ? nil : $0
         }
         isCreated = isCreated || seen.new != nil
-        let ready: CoreV1.PodCondition? = seen.surroundings.isTargetHealthy ? seen.new?.readyCondition : nil
+        let ready: CoreV1.PodCondition? = seen.surroundings.isTargetHealthy ? seen.new?.trueReadyCondition : nil
         if ready?.lastTransitionTime != readyTransition { readySince = nil }
         readySince = ready == nil ? nil : readySince ?? now - (hasStepped ? .zero : seen.newUnchangedFor)
         hasStepped = true
         readyTransition = ready?.lastTransitionTime
-        if let new = seen.new, new.controller?.uid != record.setUID { return step(ofLeased: new, seen, now: now) }
+        if let new = seen.new, new.metadata.controllerReference?.uid != record.setUID {
+            return step(ofLeased: new, seen, now: now)
+        }
         if let new = seen.new, record.isRecorded(on: new) { return .unmark(new) }
         if seen.new != nil { handedOverAt = handedOverAt ?? now }
         if let old = seen.old { return step(ofSurviving: old, seen, now: now) }
@@ -107,7 +109,7 @@ struct Surge: Equatable, Sendable {
 
     /// The ReplicaSet does not control the replacement yet.
     private mutating func step(ofExtra new: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> Action {
-        let isOldServing: Bool = seen.old?.readyCondition != nil && seen.surroundings.isSourceHealthy
+        let isOldServing: Bool = seen.old?.isReady == true && seen.surroundings.isSourceHealthy
         let failure: RunningMove.Step? = failure(of: new, seen, now: now)
         ending = ending ?? failure ?? cancellation(seen, isOldServing: isOldServing)
         let wanted: Int = seen.owner?.replicas ?? 0

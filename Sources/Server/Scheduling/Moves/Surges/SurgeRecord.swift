@@ -114,7 +114,8 @@ extension SurgeRecord {
     init?(on pod: CoreV1.Pod) {
         let words: [String] = (pod.metadata.annotation(Self.moveAnnotation) ?? "").split(separator: " ").map(
             String.init)
-        guard let mover = pod.metadata.label(Self.moverLabel).flatMap(Mover.init), !pod.isTerminating, words.count == 7,
+        guard let mover = pod.metadata.label(Self.moverLabel).flatMap(Mover.init), !pod.metadata.isBeingDeleted,
+            words.count == 7,
             [words[0], words[3]].contains(pod.metadata.name),
             // The names become parts of paths.
             words.allSatisfy({ !$0.contains("/") && !$0.hasPrefix(".") })

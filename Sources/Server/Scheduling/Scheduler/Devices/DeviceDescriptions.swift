@@ -129,14 +129,14 @@ extension DeviceClassDescription {
 extension DeviceClaimDescription {
     init(_ claim: ResourceV1.ResourceClaim) {
         let (metadata, status) = (claim.metadata, claim.status)
-        let owner = metadata.ownerReferences.first { $0.controller == true }
+        let owner = metadata.controllerReference
         self.init(
             uid: metadata.uid, owner: owner?.uid,
             spec: DeviceClaimSpec(claim.spec.devices), allocation: status.allocation.map(DeviceAllocation.init))
         if let owner, owner.kind == "PodGroup", owner.apiVersion.hasPrefix("scheduling.k8s.io/") {
             owningGroup = owner.name
         }
-        isBeingDeleted = metadata.deletionTimestamp != nil
+        isBeingDeleted = metadata.isBeingDeleted
         isForResources = metadata.annotations[ResourceV1.ResourceClaim.resourcesAnnotation] == "true"
         users = Set(status.reservedFor.map(\.uid))
         preparation = status.preparation
@@ -157,7 +157,7 @@ extension ResourceV1.ResourceClaimStatus {
                 $0.driver == result.driver && $0.pool == result.pool && $0.device == result.device
             }
             func isTrue(_ type: String) -> Bool {
-                device?.conditions.contains { $0.type == type && $0.status == "True" } ?? false
+                device?.conditions.isTrue(type) ?? false
             }
             if result.bindingFailureConditions.contains(where: isTrue) { return .failed }
             if !result.bindingConditions.allSatisfy(isTrue) { preparation = .pending }

@@ -57,7 +57,7 @@ extension SchedulingWriter {
         }
         var claim = try await client.get(
             ResourceV1.ResourceClaim.self, namespace: placed.name.namespace, name: placed.name.name)
-        guard claim.metadata.uid == placed.uid, claim.metadata.deletionTimestamp == nil else {
+        guard claim.metadata.uid == placed.uid, !claim.metadata.isBeingDeleted else {
             throw .failure("claim \(placed.name) got deleted in the meantime")
         }
         if let allocation = placed.allocation {

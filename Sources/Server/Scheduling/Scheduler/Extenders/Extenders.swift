@@ -191,6 +191,6 @@ private struct ExtenderResult {
 
     /// Returns the content of a string; empty for any other value.
     static func text(_ json: ArraySlice<UInt8>) -> String {
-        do { return if case .string(let text) = try Value(json: Array(json)) { text } else { "" } } catch { return "" }
+        do { return try Value(json: Array(json)).asString ?? "" } catch { return "" }
     }
 }

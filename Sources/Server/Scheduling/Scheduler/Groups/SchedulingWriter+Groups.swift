@@ -33,7 +33,7 @@ extension SchedulingV1alpha2.PodGroup {
         let type = "PodGroupScheduled"
         let index = status.conditions.firstIndex { $0.type == type }
         let old = index.map { status.conditions[$0] }
-        if old?.status == "True" { return false }
+        if old?.isTrue == true { return false }
         let condition = MetaV1.Condition {
             $0.type = type
             $0.status = report.isPlaced ? "True" : "False"

@@ -13,7 +13,7 @@ struct ObservedOwner: Sendable {
     init(_ set: AppsV1.ReplicaSet) {
         let status: AppsV1.ReplicaSetStatus = set.status
         self.init(set.metadata, set.spec.replicas, set.spec.template, minReadySeconds: set.spec.minReadySeconds)
-        description.parent = set.metadata.ownerReferences.first { $0.controller == true }?.uid
+        description.parent = set.metadata.controllerReference?.uid
         guard status.observedGeneration > 0 else { return }
         count(status.replicas, ready: status.readyReplicas, available: status.availableReplicas)
         if status.observedGeneration < set.metadata.generation { description.isSettled = false }
@@ -43,7 +43,7 @@ struct ObservedOwner: Sendable {
     ) {
         description = OwnerDescription(replicas: replicas ?? 1)
         description.generation = metadata.generation
-        description.isSuperseded = metadata.deletionTimestamp != nil
+        description.isSuperseded = metadata.isBeingDeleted
         description.minReadySeconds = max(0, minReadySeconds)
         guard replicas != 0, let spec = template?.spec else { return }
         description.templateRequests = Self.requests(of: spec)
@@ -137,6 +137,6 @@ struct ObservedRollout: Sendable {
         allowsSurge = strategy.type != "Recreate" && surge > 0
         isObserved = !hasStatus || status.observedGeneration >= deployment.metadata.generation
         replacesPods =
-            deployment.metadata.deletionTimestamp != nil || hasStatus && status.updatedReplicas < status.replicas
+            deployment.metadata.isBeingDeleted || hasStatus && status.updatedReplicas < status.replicas
     }
 }

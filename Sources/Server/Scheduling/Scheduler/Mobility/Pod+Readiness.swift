@@ -2,10 +2,8 @@ import Kubernetes
 import Wire
 
 extension CoreV1.Pod {
-    /// nil if it is not ready.
-    package var readyCondition: CoreV1.PodCondition? {
-        status.conditions.first { $0.type == "Ready" && $0.status == "True" }
-    }
+    /// The condition Ready, with its time; nil unless it is true.
+    package var trueReadyCondition: CoreV1.PodCondition? { status.readyCondition.flatMap { $0.isTrue ? $0 : nil } }
 
     package var hasRestarted: Bool { status.containerStatuses.contains { $0.restartCount > 0 } }
 }

@@ -15,7 +15,7 @@ extension PodMobility {
         ownerKind = owner?.kind ?? ""
         ownerName = owner?.name ?? ""
         isReady =
-            described.nodeName != nil && pod.readyCondition != nil
+            described.nodeName != nil && pod.isReady
         hasRestarted = described.nodeName != nil && pod.hasRestarted
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }
         let annotations: [String: String] = pod.metadata.annotations

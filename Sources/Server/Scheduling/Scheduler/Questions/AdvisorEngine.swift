@@ -103,7 +103,7 @@ final class AdvisorEngine {
         if !exchange(&hasTriedLoading, with: false) { activateStrategy() }
         var message = pod.demand.obstacle ?? pod.waitsForClaims
         if pod.isGated { message = message ?? "the pod has scheduling gates" }
-        guard pod.nodeName != nil || message != nil || pod.isTerminating else {
+        guard pod.nodeName != nil || message != nil || pod.isBeingDeleted else {
             return explanation(of: name).map { status($0, of: pod, message) }
         }
         // Its own requests and labels do not count against it.

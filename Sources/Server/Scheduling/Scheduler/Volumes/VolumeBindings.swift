@@ -212,7 +212,7 @@ struct VolumeBindings: Sendable {
         _ driver: String, for claim: CoreV1.PersistentVolumeClaim
     ) -> [EngineSelector]? {
         guard reportingDrivers.contains(driver) else { return nil }
-        let bytes = claim.requestedStorage.units
+        let bytes = Int64(claim.requestedStorage.units)
         return capacities.sorted { "\($0.key)" < "\($1.key)" }.compactMap { _, capacity in
             capacity.storageClass == claim.storageClass ?? "" && capacity.volumeBytesMax >= bytes ? capacity.nodes : nil
         }
@@ -272,7 +272,7 @@ struct VolumeBindings: Sendable {
 
     private func state(of entry: inout Waiting) -> WaitingState {
         let placement = entry.placement
-        guard let pod = pods[placement.pod], pod.pod.uid == placement.uid, !pod.pod.isTerminating,
+        guard let pod = pods[placement.pod], pod.pod.uid == placement.uid, !pod.pod.isBeingDeleted,
             pod.pod.nodeName == nil
         else {
             return .failed

@@ -50,8 +50,8 @@ struct ClaimDescription: Sendable {
     var unbound: CoreV1.PersistentVolumeClaim?
 
     init(_ claim: CoreV1.PersistentVolumeClaim) {
-        owner = claim.metadata.ownerReferences.first { $0.controller == true }?.uid
-        isBeingDeleted = claim.metadata.deletionTimestamp != nil
+        owner = claim.metadata.controllerReference?.uid
+        isBeingDeleted = claim.metadata.isBeingDeleted
         isLost = claim.status.phase == "Lost"
         volumeName = claim.spec.volumeName
         selectedNode = claim.metadata.annotations[VolumeAnnotation.selectedNode]
@@ -117,7 +117,7 @@ struct CapacityDescription: Sendable {
 
     init(_ capacity: StorageV1.CSIStorageCapacity) {
         storageClass = capacity.storageClassName
-        volumeBytesMax = (capacity.maximumVolumeSize ?? capacity.capacity)?.units ?? -1
+        volumeBytesMax = Int64((capacity.maximumVolumeSize ?? capacity.capacity)?.units ?? -1)
         nodes = capacity.nodeTopology.map { EngineSelector(requirements(of: $0)) }
     }
 }

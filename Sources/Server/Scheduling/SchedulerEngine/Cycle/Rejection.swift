@@ -200,7 +200,7 @@ extension SchedulerEngine {
         for pod in outranked { nominate(pod, to: nil) }
         nominate(entry, to: node)
         let doomed = withGroups(candidate.victims)
-        let victims = doomed.filter { !$0.isVictim && !$0.description.isTerminating }
+        let victims = doomed.filter { !$0.isVictim && !$0.description.isBeingDeleted }
         for victim in doomed { victim.isVictim = true }
         return Preemption(
             preemptor: Preemption.Pod(entry), schedulerName: entry.description.schedulerName, node: node,

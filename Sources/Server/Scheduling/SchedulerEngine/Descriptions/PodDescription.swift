@@ -124,7 +124,7 @@ public struct PodDescription: Sendable {
     /// Whether an extender filters or scores its nodes.
     public var needsExtenders: Bool = false
     /// metadata.deletionTimestamp is set.
-    public var isTerminating: Bool
+    public var isBeingDeleted: Bool
     /// It is terminating because a scheduler made room for a more important pod.
     public var isPreempted: Bool
     /// status.phase is Succeeded or Failed: the pod uses no resources.
@@ -161,7 +161,7 @@ public struct PodDescription: Sendable {
         schedulerName: String = "default-scheduler", priority: Int32 = 0,
         mayPreempt: Bool = true, createdAtSeconds: Int64 = 0,
         startedAtSeconds: Int64? = nil, nominatedNode: String? = nil, isGated: Bool = false,
-        isTerminating: Bool = false, isPreempted: Bool = false, isFinished: Bool = false,
+        isBeingDeleted: Bool = false, isPreempted: Bool = false, isFinished: Bool = false,
         demand: NodeDemand = NodeDemand(), requests: PodRequests,
         hostPorts: [HostPort] = [], owner: String? = nil, isReplica: Bool = false,
         interPodRules: InterPodRules = InterPodRules(), volumes: PodVolumes = PodVolumes()
@@ -177,7 +177,7 @@ public struct PodDescription: Sendable {
         self.startedAtSeconds = startedAtSeconds
         self.nominatedNode = nominatedNode
         self.isGated = isGated
-        self.isTerminating = isTerminating
+        self.isBeingDeleted = isBeingDeleted
         self.isPreempted = isPreempted
         self.isFinished = isFinished
         self.demand = demand

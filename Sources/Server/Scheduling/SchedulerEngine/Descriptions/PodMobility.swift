@@ -61,7 +61,7 @@ extension PodDescription {
     }
 
     /// Whether its node cannot be removed while it runs there.
-    public var keepsNodeInUse: Bool { !isTerminating && !mobility.isExpendable && !belongsToNode }
+    public var keepsNodeInUse: Bool { !isBeingDeleted && !mobility.isExpendable && !belongsToNode }
 
     /// Whether it serves until it is deleted, so that it counts toward the availability of a workload.
     public var isLongRunning: Bool { (isReplica || alwaysRestarts) && !mobility.isPartOfNode }

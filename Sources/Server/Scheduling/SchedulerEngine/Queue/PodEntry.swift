@@ -123,7 +123,7 @@ final class PodEntry {
 extension PodDescription {
     /// Whether two descriptions are equal, ignoring the node and what is of interest only for preemption.
     func isSame(as other: PodDescription) -> Bool {
-        isTerminating == other.isTerminating && isGated == other.isGated
+        isBeingDeleted == other.isBeingDeleted && isGated == other.isGated
             && schedulerName == other.schedulerName && labels == other.labels && requests == other.requests
             && demand == other.demand && hostPorts == other.hostPorts && priority == other.priority
             && mayPreempt == other.mayPreempt && owner == other.owner && isReplica == other.isReplica

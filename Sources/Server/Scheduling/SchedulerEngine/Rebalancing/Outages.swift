@@ -101,7 +101,7 @@ extension SchedulerEngine {
     ) -> String? {
         conditions.options.unaccepted(
             of: outages(byRemoving: pod, replacement: replacement, after: departures),
-            isSingle: pod.owner.flatMap { table.podsByOwner[$0] }?.count { !$0.description.isTerminating } == 1)
+            isSingle: pod.owner.flatMap { table.podsByOwner[$0] }?.count { !$0.description.isBeingDeleted } == 1)
     }
 
     /// The pods whose moves have begun, although they may still look ready.

@@ -95,7 +95,7 @@ extension SchedulerEngine {
         guard move.freesSource, let leaving, let target = table.indexByName[move.to] else { return true }
         return (move.opensNode || isInUse(target) || nominations.nodes.contains(move.to))
             && pods(on: move.from).allSatisfy {
-                ($0.isTerminating || $0.mobility.protectedUntilSeconds <= nowSeconds)
+                ($0.isBeingDeleted || $0.mobility.protectedUntilSeconds <= nowSeconds)
                     && (!$0.keepsNodeInUse || leaving.contains($0.uid))
             }
     }
@@ -109,7 +109,7 @@ extension SchedulerEngine {
         guard pod.isLongRunning, !statuses.releases(unready: pod) else { return nil }
         guard owner?.isSettled != false else { return .blocked("the workload of pod \(pod.name) is changing") }
         let replicas: Int =
-            owner?.replicas ?? pods.values.count { $0.description.owner == uid && !$0.description.isTerminating }
+            owner?.replicas ?? pods.values.count { $0.description.owner == uid && !$0.description.isBeingDeleted }
         guard servingPods(of: uid) == replicas else {
             return .blocked("the workload of pod \(pod.name) is not fully ready")
         }
@@ -145,7 +145,7 @@ extension SchedulerEngine {
 
     /// Whether a pod is ready on a healthy node.
     func isServing(_ pod: PodEntry) -> Bool {
-        guard pod.description.mobility.isReady, !pod.description.isTerminating, !pod.isVictim,
+        guard pod.description.mobility.isReady, !pod.description.isBeingDeleted, !pod.isVictim,
             case .placed(let node) = pod.state
         else { return false }
         return table.nodes[node]?.description.isHealthy == true

@@ -74,13 +74,13 @@ extension SchedulerEngine {
 
     /// Whether a long-running pod is ready and has not restarted; nil if it is gone or terminating, or its node has failed.
     public func health(of name: PodName) -> (uid: String, isGood: Bool)? {
-        guard let pod = pods[name]?.description, pod.isLongRunning, !pod.isTerminating,
+        guard let pod = pods[name]?.description, pod.isLongRunning, !pod.isBeingDeleted,
             pod.nodeName.flatMap({ node(named: $0) })?.isHealthy == true
         else { return nil }
         return (pod.uid, pod.mobility.isReady && !pod.mobility.hasRestarted)
     }
 
     private func isActive(_ pod: PodEntry) -> Bool {
-        pods[pod.description.name] === pod && !pod.description.isTerminating
+        pods[pod.description.name] === pod && !pod.description.isBeingDeleted
     }
 }

@@ -71,7 +71,7 @@ extension SchedulerEngine {
 
     /// The pod that a move evicts, until it is terminating.
     func activePod(of move: PodMove) -> PodEntry? {
-        evictedPod(of: move).flatMap { $0.description.isTerminating ? nil : $0 }
+        evictedPod(of: move).flatMap { $0.description.isBeingDeleted ? nil : $0 }
     }
 
     /// The replacement of a running pod. It gets devices of its own, which is not checked.

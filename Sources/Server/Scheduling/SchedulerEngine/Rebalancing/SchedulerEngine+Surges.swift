@@ -46,7 +46,7 @@ extension SchedulerEngine {
     /// Whether the pod is an extra pod, or its workload has one, whoever has created it.
     public func hasOpenSurge(_ pod: PodDescription, _ owner: OwnerDescription?) -> Bool {
         let extra: [PodEntry] = owner?.parent.flatMap { table.podsByOwner[$0] } ?? []
-        return pod.isExtra || extra.contains { $0.description.isExtra && !$0.description.isTerminating }
+        return pod.isExtra || extra.contains { $0.description.isExtra && !$0.description.isBeingDeleted }
     }
 
     /// Why the pod of a move cannot surge to a target; nil if it can.
@@ -62,7 +62,7 @@ extension SchedulerEngine {
     public func hasStartingPod(of owners: Set<String>, pendingSeconds: Int, _ conditions: MoveConditions) -> Bool {
         pods.values.contains { entry in
             let pod: PodDescription = entry.description
-            guard !pod.mobility.isReady, !pod.mobility.hasRestarted, !pod.isTerminating, let owner = pod.owner,
+            guard !pod.mobility.isReady, !pod.mobility.hasRestarted, !pod.isBeingDeleted, let owner = pod.owner,
                 owners.contains(owner)
             else { return false }
             let limit: Int = (conditions.owners[owner] ?? OwnerDescription(replicas: 1)).startSecondsMax

@@ -46,7 +46,7 @@ extension PodDescription {
     public var successor: PodDescription {
         var pod = self
         (pod.nodeName, pod.nominatedNode, pod.startedAtSeconds) = (nil, nil, nil)
-        (pod.isTerminating, pod.isPreempted, pod.isFinished) = (false, false, false)
+        (pod.isBeingDeleted, pod.isPreempted, pod.isFinished) = (false, false, false)
         return pod
     }
 }

@@ -154,7 +154,7 @@ extension SchedulerEngine {
 extension PodEntry {
     /// The node of a replica that is not terminating; nil for other pods.
     var replicaNode: Int? {
-        guard case .placed(let node) = state, description.isLongRunning, !description.isTerminating else { return nil }
+        guard case .placed(let node) = state, description.isLongRunning, !description.isBeingDeleted else { return nil }
         return node
     }
 }

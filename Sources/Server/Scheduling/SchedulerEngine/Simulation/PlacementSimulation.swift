@@ -80,7 +80,7 @@ public struct PlacementSimulation: ~Copyable {
             $0.nodeName != nil && !$0.isTiedToNode && engine.configuration.profiles[$0.schedulerName] != nil
         }
         for pod in running { remove(pod) }
-        for pod in running where !pod.isTerminating { add(successor(pod), from: pod.nodeName) }
+        for pod in running where !pod.isBeingDeleted { add(successor(pod), from: pod.nodeName) }
     }
 
     /// Removes a pod that a controller replaces. Its devices are free then.
@@ -92,7 +92,7 @@ public struct PlacementSimulation: ~Copyable {
     private mutating func replace(
         _ pod: PodDescription, from node: String?, _ successor: (PodDescription) -> PodDescription
     ) {
-        guard !pod.isTerminating else { return }
+        guard !pod.isBeingDeleted else { return }
         guard pod.owner != nil else {
             if outcomes[pod.name] == nil { order.append(pod.name) }
             outcomes[pod.name] = Outcome(

@@ -35,8 +35,8 @@ final class PodCounter {
     func counts(_ pod: PodDescription) -> Bool {
         let namespace = pod.name.namespace
         return switch key {
-        case .owner(let owner, namespace: namespace): !pod.isTerminating && pod.owner == owner
-        case .spread(let selector, namespace: namespace): !pod.isTerminating && selector.accepts(pod.labels)
+        case .owner(let owner, namespace: namespace): !pod.isBeingDeleted && pod.owner == owner
+        case .spread(let selector, namespace: namespace): !pod.isBeingDeleted && selector.accepts(pod.labels)
         case .owner, .spread: false
         case .selected(let selections):
             selections.allSatisfy { $0.accepts(namespace: namespace, pod.labels) }
@@ -192,7 +192,7 @@ struct PodCounters {
         }
         let countsTerminating = counter.countsTerminating
         for (podClass, pods) in table.podsByClass.lazy.map({ ($0.podClass, $0.pods) }) where counter.counts(podClass) {
-            for pod in pods where countsTerminating || !pod.description.isTerminating {
+            for pod in pods where countsTerminating || !pod.description.isBeingDeleted {
                 if case .placed(let node) = pod.state { counter.count(node, 1) }
             }
         }

@@ -260,20 +260,11 @@ private struct WireField {
     }
 }
 
-extension Value {
-    fileprivate func member(at path: [String]) -> Value? {
-        path.reduce(self) { (value: Value?, name) in
-            guard case .map(let members)? = value else { return nil }
-            return members[name]
-        }
-    }
-}
-
 extension ValueMap {
     fileprivate mutating func set(_ value: Value, at path: ArraySlice<String>) {
         guard let name = path.first else { return }
         guard path.count > 1 else { return self[name] = value }
-        var inner = if case .map(let members)? = self[name] { members } else { ValueMap() }
+        var inner = self[name]?.asMap ?? ValueMap()
         inner.set(value, at: path.dropFirst())
         self[name] = .map(inner)
     }

@@ -12,15 +12,15 @@ struct ImageReviewStatus: Sendable {
             throw WebhookFailure("Error contacting webhook: \(answer.status)")
         }
         let status: Value
-        do throws(JSONError) { status = try Value(json: answer.body).setting("status") } catch {
+        do throws(JSONError) { status = try Value(json: answer.body).field("status") } catch {
             throw WebhookFailure("the response of the image policy backend is not JSON: \(error)")
         }
-        guard [.bool(true), .bool(false), .null].contains(status.setting("allowed")) else {
+        guard [.bool(true), .bool(false), .null].contains(status.field("allowed")) else {
             throw WebhookFailure("status.allowed in the response of the image policy backend is neither true nor false")
         }
-        isAllowed = status.setting("allowed") == .bool(true)
-        if case .string(let text) = status.setting("reason") { reason = text }
-        guard case .map(let annotations) = status.setting("auditAnnotations") else { return }
+        isAllowed = status.field("allowed") == .bool(true)
+        if case .string(let text) = status.field("reason") { reason = text }
+        guard case .map(let annotations) = status.field("auditAnnotations") else { return }
         for entry in annotations.entries {
             if case .string(let text) = entry.value { auditAnnotations[entry.key] = text }
         }

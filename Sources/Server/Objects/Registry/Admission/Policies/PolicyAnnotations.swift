@@ -1,3 +1,4 @@
+import APIErrors
 import Wire
 
 /// The audit annotations of the policies that apply to one request.

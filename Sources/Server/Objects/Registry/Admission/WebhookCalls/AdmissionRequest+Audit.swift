@@ -1,3 +1,4 @@
+import APIErrors
 import Wire
 
 // What the audit log has of the webhooks that a request called.

@@ -127,20 +127,13 @@ extension Registry {
     }
 }
 
-extension CoreV1.Node {
-    /// Whether the node has the annotation with which simulated nodes register.
-    package var isSimulated: Bool { metadata.annotation(simulatedAnnotation) == "true" }
-}
-
-private let simulatedAnnotation = "simulated.martlet.dev/node"
-
 extension EncodedObject {
-    /// Whether a node has the annotation with which simulated nodes register. Decodes nothing else.
+    /// ``CoreV1/Node/isSimulated`` of an encoded node. Decodes nothing else.
     package var isSimulatedNode: Bool {
         guard let annotations = try? ObjectCodec.parts(at: [1, 12], of: bytes) else { return false }
         return annotations.contains { entry in
             let entry = unsafe bytes.span.bytes.extracting(entry)
-            return (try? ObjectCodec.text(at: [1], of: entry)) == simulatedAnnotation
+            return (try? ObjectCodec.text(at: [1], of: entry)) == CoreV1.Node.simulatedAnnotation
                 && (try? ObjectCodec.text(at: [2], of: entry)) == "true"
         }
     }

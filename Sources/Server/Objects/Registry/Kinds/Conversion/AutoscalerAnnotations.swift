@@ -1,3 +1,4 @@
+import APIErrors
 import Kubernetes
 import Validation
 import Wire
@@ -98,8 +99,4 @@ extension [String: String] {
         ]
         return "{" + fields.map { "\"\($0)\":\($1 ?? "null")" }.joined(separator: ",") + "}"
     }
-}
-
-extension Value {
-    var jsonText: String { String(decoding: json, as: UTF8.self) }
 }

@@ -5,7 +5,7 @@ struct NamespaceHooks: KindHooks {
     /// A namespace is removed when it is empty: a controller then removes its finalizer.
     func deletion(of object: Message, _ options: DeletionParameters, now: Timestamp) -> DeletionStep? {
         var marked = CoreV1.Namespace(unchecked: object)
-        guard marked.metadata.deletionTimestamp == nil else { return marked.spec.finalizers.isEmpty ? nil : .wait }
+        guard !marked.metadata.isBeingDeleted else { return marked.spec.finalizers.isEmpty ? nil : .wait }
         marked.metadata.deletionTimestamp = now
         marked.metadata.finalizers = DeletionStep.finalizers(of: object, options.propagation)
         marked.status.phase = "Terminating"

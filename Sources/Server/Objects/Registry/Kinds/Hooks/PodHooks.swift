@@ -8,7 +8,7 @@ struct PodHooks: KindHooks {
         guard let end = pod.metadata.deletionTimestamp else {
             let isRunning =
                 !pod.spec.nodeName.isEmpty
-                && !["Succeeded", "Failed"].contains(pod.status.phase)
+                && !pod.hasEnded
             let own = wanted ?? pod.spec.terminationGracePeriodSeconds ?? 0
             let seconds = isRunning ? Self.atLeastOneSecondIfNegative(own) : 0
             return .given(seconds: seconds, end: now.adding(seconds: seconds))

@@ -39,9 +39,9 @@ extension EncryptionConfiguration {
 
     /// Returns the names in a valid file that no resource can have, such as two that a missing dash has joined.
     public static func namesWithoutResource(in file: Value) -> [(field: String, name: String)] {
-        guard case .list(let entries) = file.setting("resources") else { return [] }
+        guard case .list(let entries) = file.field("resources") else { return [] }
         return entries.enumerated().flatMap { number, entry -> [(field: String, name: String)] in
-            guard case .list(let names) = entry.setting("resources") else { return [] }
+            guard case .list(let names) = entry.field("resources") else { return [] }
             return names.enumerated().compactMap { index, name in
                 guard case .string(let name) = name, !canMatch(Pattern(name)) else { return nil }
                 return ("resources[\(number)].resources[\(index)]", name)

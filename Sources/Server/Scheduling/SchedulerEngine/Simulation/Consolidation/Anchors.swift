@@ -13,7 +13,7 @@ struct Anchors {
         self.limits = limits
         self.facts = facts
         budgets = EvictionBudgets(engine.budgets)
-        for pod in engine.pods.values where !pod.description.isTerminating {
+        for pod in engine.pods.values where !pod.description.isBeingDeleted {
             guard let owner = pod.description.owner else { continue }
             replicas[owner, default: (0, 0)].all += 1
             guard pod.description.mobility.isReady, case .placed(let node) = pod.state,
@@ -21,7 +21,7 @@ struct Anchors {
             else { continue }
             replicas[owner]?.ready += 1
         }
-        for pod in engine.pods.values where !pod.description.isTerminating {
+        for pod in engine.pods.values where !pod.description.isBeingDeleted {
             var causes: [KeptNode.Cause] = find(for: pod.description, engine)
             if limits.options.assumesRemedies { causes.removeAll { $0.remedy != nil } }
             if !causes.isEmpty { ofPods[pod.number] = causes }

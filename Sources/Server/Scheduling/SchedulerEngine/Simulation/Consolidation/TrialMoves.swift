@@ -56,7 +56,7 @@ struct TrialMoves {
 
     private mutating func countUsage(of pod: PodEntry, on node: Int, _ sign: Double) {
         excess[node] += sign * (size(of: pod) - pod.description.requests.exact.cpuAndMemory)
-        if !pod.description.isTerminating { used[node] += sign * estimates.used(by: pod) }
+        if !pod.description.isBeingDeleted { used[node] += sign * estimates.used(by: pod) }
     }
 
     /// Takes a pod from its node, and turns it into its replacement. It is in no queue afterwards.
