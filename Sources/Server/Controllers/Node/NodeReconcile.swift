@@ -156,7 +156,7 @@ struct ObservedNode: Sendable {
             taints.append(taint(key, .noSchedule))
             if getsEvictionTaint { taints.append(taint(key, .noExecute)) }
         }
-        let holding = node.status.conditions.filter { $0.isTrue }.map(\.type)
+        let holding = node.status.conditions.filter(\.isTrue).map(\.type)
         for (type, key) in NodeTaint.ofConditions where holding.contains(type) {
             taints.append(taint(key, .noSchedule))
         }

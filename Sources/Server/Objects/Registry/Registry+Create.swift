@@ -8,7 +8,7 @@ extension Registry {
     /// - Parameter operation: A create, or an update or an apply that has found no object.
     func create(_ sent: consuming Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
         var proposal: Proposal = consume sent
-        if operation.definition?.custom?.isTerminating.isSet == true {
+        if operation.definition?.custom?.isBeingDeleted.isSet == true {
             throw .forbidden(
                 operation.qualified, proposal.object.metadata.name,
                 because: "create not allowed while custom resource definition is terminating")

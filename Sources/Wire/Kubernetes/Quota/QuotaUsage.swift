@@ -128,7 +128,7 @@ extension ResourceV1.ResourceClaim {
     /// The pod for whose resources a claim says that it was made; nil for most claims.
     public var podOfResources: MetaV1.OwnerReference? {
         guard metadata.annotations["resource.kubernetes.io/extended-resource-claim"] == "true" else { return nil }
-        return metadata.ownerReferences.first { $0.controller == true && $0.kind == "Pod" && $0.apiVersion == "v1" }
+        return metadata.controllerReference.flatMap { $0.kind == "Pod" && $0.apiVersion == "v1" ? $0 : nil }
     }
 }
 

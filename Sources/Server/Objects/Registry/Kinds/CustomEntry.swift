@@ -40,13 +40,13 @@ struct CustomEntry: Sendable {
             uid: definition.metadata.uid, spec: definition.spec, names: definition.status.acceptedNames,
             schemas: try Self.fingerprints(of: versions, in: bytes),
             isServed: isAccepted || isEstablished)
-        let isTerminating = definition.metadata.isBeingDeleted
+        let isBeingDeleted = definition.metadata.isBeingDeleted
         if let before, before.facts == facts {
             (kind, definitions, storage) = (before.kind, before.definitions, before.storage)
         } else {
             (kind, definitions, storage) = Self.make(definition, facts, versions.map { Array(bytes[$0]) }, conversions)
         }
-        if isTerminating { kind.isTerminating.set() }
+        if isBeingDeleted { kind.isBeingDeleted.set() }
     }
 
     /// Returns a hash of the schema of each version, which is field 4; 0 if there is none.

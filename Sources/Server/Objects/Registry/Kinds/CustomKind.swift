@@ -15,7 +15,7 @@ final class CustomKind: Sendable {
     /// The webhook that converts objects between versions; nil if only their apiVersion changes.
     package let webhook: ApiextensionsV1.WebhookConversion?
     /// Set when the definition is being deleted. No new objects are accepted then.
-    let isTerminating = Latch()
+    let isBeingDeleted = Latch()
     /// No other kind in this process has it, so what is cached for an earlier definition is never found.
     let generation: Int = CustomKind.generations.add(1, ordering: .relaxed).newValue
     /// Shared by all kinds.

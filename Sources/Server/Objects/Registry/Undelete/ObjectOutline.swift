@@ -77,7 +77,7 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
             clusterRole = binding.roleRef.name
         case "batch/jobs":
             let job: BatchV1.Job = try Self.view(bytes)
-            let reached = job.status.conditions.filter { $0.isTrue }.map(\.type)
+            let reached = job.status.conditions.filter(\.isTrue).map(\.type)
             if !reached.contains("Complete"), !reached.contains("Failed") { detail = .unfinishedJob }
         case "apiextensions.k8s.io/customresourcedefinitions":
             let definition: ApiextensionsV1.CustomResourceDefinition = try Self.view(bytes)

@@ -105,7 +105,7 @@ struct PodSummary {
     var readinessGates: String {
         let gates = pod.spec.readinessGates
         guard !gates.isEmpty else { return nothing }
-        let met = Set(pod.status.conditions.filter { $0.isTrue }.map(\.type))
+        let met = Set(pod.status.conditions.filter(\.isTrue).map(\.type))
         let open = gates.count { met.contains($0.conditionType) }
         return "\(open)/\(gates.count)"
     }

@@ -11,7 +11,7 @@ extension TableLayout {
                     .string("Access Modes") { $0.subject.spec.accessModes.shownModes },
                     .string("Reclaim Policy") { $0.subject.spec.persistentVolumeReclaimPolicy },
                     .string("Status") {
-                        !$0.metadata.isBeingDeleted ? $0.subject.status.phase : "Terminating"
+                        $0.metadata.isBeingDeleted ? "Terminating" : $0.subject.status.phase
                     },
                     .string("Claim") { row in
                         row.subject.spec.claimRef.map { "\($0.namespace)/\($0.name)" } ?? ""
@@ -30,7 +30,7 @@ extension TableLayout {
                 [
                     .name,
                     .string("Status") {
-                        !$0.metadata.isBeingDeleted ? $0.subject.status.phase : "Terminating"
+                        $0.metadata.isBeingDeleted ? "Terminating" : $0.subject.status.phase
                     },
                     .string("Volume") { $0.subject.spec.volumeName },
                     .string("Capacity") {

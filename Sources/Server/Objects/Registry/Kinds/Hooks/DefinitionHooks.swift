@@ -4,7 +4,7 @@ import Wire
 struct DefinitionHooks: KindHooks {
     func deletion(of object: Message, _ options: DeletionParameters, now: Timestamp) -> DeletionStep? {
         let definition = ApiextensionsV1.CustomResourceDefinition(unchecked: object)
-        return !definition.metadata.isBeingDeleted ? .mark(definition.terminating(now).tree) : nil
+        return definition.metadata.isBeingDeleted ? nil : .mark(definition.terminating(now).tree)
     }
 }
 
