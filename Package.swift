@@ -323,7 +323,7 @@ targets += group(
 targets += group(
     "Sources/Server/Scheduling",
     [
-        module("SchedulerEngine", uses: "Caching Crashes CSchedulerABI"),
+        module("SchedulerEngine", uses: "Caching Crashes CSchedulerABI Saturating"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
         module("StrategyHost", uses: "Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
         module(

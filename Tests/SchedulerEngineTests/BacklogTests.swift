@@ -53,7 +53,7 @@ private struct Queue: ~Copyable {
                 switch variety {
                 case .alike: break
                 case .sizes:
-                    let (cpu, memory) = (Int64(2001 + random.below(1999)), Int64(random.below(4000)))
+                    let (cpu, memory) = (SaturatingInt(2001 + random.below(1999)), SaturatingInt(random.below(4000)))
                     pod.requests = PodRequests(exact: ResourceAmounts(milliCPU: cpu, memoryBytes: memory))
                 case .owners: pod.owner = "job-\(number)"
                 case .antiAffinity:

@@ -135,7 +135,7 @@ import Testing
         var random = SeededRandom(seed: seed)
         var engine = SchedulerEngine(.init(seed: seed))
         for number in 0..<16 {
-            let size: Int64 = random.pick([8, 16])
+            let size: SaturatingInt = random.pick([8, 16])
             engine.upsert(
                 NodeDescription(
                     name: "n\(number)",
@@ -165,7 +165,9 @@ import Testing
         case 7: mobility.anchor = random.pick([.localData, .optedOut, .runsOnce])
         default: break
         }
-        let amounts = ResourceAmounts(milliCPU: random.between(1...12) * 250, memoryBytes: random.between(1...8) << 30)
+        let amounts = ResourceAmounts(
+            milliCPU: SaturatingInt(random.between(1...12) * 250),
+            memoryBytes: SaturatingInt(random.between(1...8) << 30))
         return (0...random.below(4)).map { number in
             var pod = PodDescription(
                 name: PodName("default", "\(name)-\(number)"), uid: "\(name)-\(number)", labels: ["app": name],

@@ -14,7 +14,9 @@ import Testing
             slice: ResourceSliceDescription(
                 driver: "gpu.example.com", pool: "a", nodes: .named("a"),
                 devices: (0..<4).map { DeviceDescription(name: "gpu-\($0)") }), named: "a")
-        func container(_ name: String, _ count: Int64, endsEarly: Bool = false) -> ContainerDeviceRequests.Container {
+        func container(_ name: String, _ count: SaturatingInt, endsEarly: Bool = false)
+            -> ContainerDeviceRequests.Container
+        {
             .init(name, endsEarly: endsEarly, requests: ["cpu": 0, "example.com/gpu": count])
         }
         var pod = PodDescription(

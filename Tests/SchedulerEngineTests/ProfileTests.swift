@@ -2,13 +2,13 @@ import SchedulerEngine
 import Testing
 
 @Suite struct AProfile {
-    private func node(_ name: String, zone: String = "a", milliCPU: Int64 = 4000) -> NodeDescription {
+    private func node(_ name: String, zone: String = "a", milliCPU: SaturatingInt = 4000) -> NodeDescription {
         NodeDescription(
             name: name, labels: [NodeDescription.hostnameLabel: name, NodeDescription.zoneLabel: zone],
             allocatable: ResourceAmounts(milliCPU: milliCPU, memoryBytes: 8 << 30, pods: 10))
     }
 
-    private func pod(_ name: String, scheduler: String, milliCPU: Int64 = 1000, on node: String? = nil)
+    private func pod(_ name: String, scheduler: String, milliCPU: SaturatingInt = 1000, on node: String? = nil)
         -> PodDescription
     {
         PodDescription(

@@ -6,10 +6,14 @@ import Testing
 @Suite("A pass over all nodes")
 struct ResourcePassTests {
     /// Round amounts, whose percentages are whole numbers, their neighbors, and amounts that are out of range.
-    private func amount(_ unit: Int64, _ random: inout SeededRandom) -> Int64 {
+    private func amount(_ unit: Int64, _ random: inout SeededRandom) -> SaturatingInt {
+        SaturatingInt(number(unit, &random))
+    }
+
+    private func number(_ unit: Int64, _ random: inout SeededRandom) -> Int64 {
         switch Int.random(in: 0..<40, using: &random) {
         case 0: 0
-        case 1: NodeLoads.scoredMax - .random(in: 0...1, using: &random)
+        case 1: NodeLoads.scoredMax.value - .random(in: 0...1, using: &random)
         case 2: .max / .random(in: 1...8, using: &random)
         case 3..<20: unit * .random(in: 1...25, using: &random)
         default: unit * .random(in: 1...25, using: &random) + .random(in: -1...1, using: &random)
@@ -20,7 +24,7 @@ struct ResourcePassTests {
         var amounts = ResourceAmounts(
             milliCPU: amount(100 * factor, &random), memoryBytes: amount(factor << 28, &random),
             ephemeralStorageBytes: amount(factor << 30, &random),
-            pods: factor == 1 ? 0 : .random(in: 1...4, using: &random))
+            pods: factor == 1 ? 0 : SaturatingInt(Int64.random(in: 1...4, using: &random)))
         if Bool.random(using: &random) { amounts["example.com/gpu"] = amount(factor, &random) }
         return amounts
     }
@@ -66,13 +70,13 @@ struct ResourcePassTests {
         var random = SeededRandom(seed: 1)
         var engine = SchedulerEngine(.init(seed: 1))
         for number in 0..<600 {
-            let size = Int64.random(in: 2...9, using: &random)
+            let size = SaturatingInt(Int64.random(in: 2...9, using: &random))
             let amounts = ResourceAmounts(milliCPU: 1000 * size, memoryBytes: (11 - size) << 31, pods: 110)
             engine.upsert(NodeDescription(name: "n\(number)", labels: [:], allocatable: amounts))
         }
         for number in 0..<120 {
             // Runs of equal pods alternate with varied ones.
-            let size = Int64(number / 15 % 2 == 0 ? 5 : number)
+            let size = SaturatingInt(number / 15 % 2 == 0 ? 5 : number)
             let pod = PodDescription(
                 name: PodName("default", "p\(number)"), uid: "\(number)",
                 requests: PodRequests(containers: [ContainerRequests(.init(milliCPU: 20 * size, memoryBytes: 1 << 30))]

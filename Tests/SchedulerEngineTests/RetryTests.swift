@@ -70,7 +70,7 @@ private struct FullCluster: ~Copyable {
                 name: name, labels: ["host": name, "zone": "\(number(below: 2))"],
                 taints: number(below: 5) == 0 ? [Taint("own", "", .noSchedule)] : [],
                 isUnschedulable: number(below: 5) == 0,
-                allocatable: ResourceAmounts(milliCPU: Int64(2 + number(below: 2)) * 1000, pods: 10))
+                allocatable: ResourceAmounts(milliCPU: SaturatingInt(2 + number(below: 2)) * 1000, pods: 10))
             engine.upsert(node)
             return "\(node)"
         }
@@ -82,7 +82,7 @@ private struct FullCluster: ~Copyable {
         var pod = PodDescription(
             name: PodName("default", name), uid: name, labels: ["app": app], priority: Int32(number(below: 3)),
             mayPreempt: number(below: 8) > 0,
-            requests: PodRequests(exact: ResourceAmounts(milliCPU: Int64(1 + number(below: 2)) * 1000)))
+            requests: PodRequests(exact: ResourceAmounts(milliCPU: SaturatingInt(1 + number(below: 2)) * 1000)))
         if number(below: 4) == 0 { pod.demand.nodeSelector = ["zone": "0"] }
         if number(below: 5) == 0 {
             let term = PodAffinityTerm(
@@ -94,12 +94,14 @@ private struct FullCluster: ~Copyable {
         return "\(name) arrives"
     }
 
-    mutating func add(node name: String, milliCPU: Int64) {
+    mutating func add(node name: String, milliCPU: SaturatingInt) {
         let allocatable = ResourceAmounts(milliCPU: milliCPU, pods: 10)
         engine.upsert(NodeDescription(name: name, labels: ["host": name], allocatable: allocatable))
     }
 
-    mutating func add(_ name: String, priority: Int32, milliCPU: Int64, app: String, avoiding other: String? = nil) {
+    mutating func add(
+        _ name: String, priority: Int32, milliCPU: SaturatingInt, app: String, avoiding other: String? = nil
+    ) {
         var pod = PodDescription(
             name: PodName("default", name), uid: name, labels: ["app": app], priority: priority,
             requests: PodRequests(exact: ResourceAmounts(milliCPU: milliCPU)))

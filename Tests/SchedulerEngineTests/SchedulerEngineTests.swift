@@ -49,7 +49,7 @@ import Testing
 }
 
 @Suite struct RequestsOfAPod {
-    private func asks(_ milliCPU: Int64, sidecar: Bool = false) -> ContainerRequests {
+    private func asks(_ milliCPU: SaturatingInt, sidecar: Bool = false) -> ContainerRequests {
         ContainerRequests(ResourceAmounts(milliCPU: milliCPU), isSidecar: sidecar)
     }
 
@@ -141,7 +141,7 @@ import Testing
         }
         var placements: [Placement] = []
         for number in 0..<300 {
-            let requests = ResourceAmounts(milliCPU: Int64(random.next() % 8) * 50)
+            let requests = ResourceAmounts(milliCPU: SaturatingInt(random.next() % 8) * 50)
             engine.upsert(
                 PodDescription(
                     name: PodName("default", "pod-\(number)"), uid: "\(number)",

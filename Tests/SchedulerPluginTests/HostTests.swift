@@ -222,7 +222,7 @@ private struct World: ~Copyable {
 
     private func pod(_ number: Int, node: String?) -> PodDescription {
         let workload = "workload-\(number % 20)"
-        let amounts = ResourceAmounts(milliCPU: Int64(50 + number % 5 * 10), memoryBytes: 100 << 20)
+        let amounts = ResourceAmounts(milliCPU: SaturatingInt(50 + number % 5 * 10), memoryBytes: 100 << 20)
         return PodDescription(
             name: PodName("default", "pod-\(number)"), uid: "\(number)",
             labels: ["app": workload], nodeName: node,

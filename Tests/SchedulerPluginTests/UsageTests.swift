@@ -26,7 +26,7 @@ import Testing
 
         /// Returns the pod's node; nil if it has none.
         @discardableResult
-        mutating func add(of workload: String, using milliCPU: Double, requesting: Int64 = 500) -> Int? {
+        mutating func add(of workload: String, using milliCPU: Double, requesting: SaturatingInt = 500) -> Int? {
             let name = PodName("default", "\(workload)-\(sample.pods.count)")
             let amounts = ResourceAmounts(milliCPU: requesting, memoryBytes: 1 << 30)
             engine.upsert(

@@ -4,7 +4,7 @@ extension StrategyInput {
     @inline(__always)
     public func leastAllocated(_ node: Int) -> Int64 {
         average(node) { capacity, total in
-            total > capacity ? 0 : Self.percent(capacity &- total, of: capacity)
+            total > capacity ? 0 : Self.percent(capacity - total, of: capacity)
         }
     }
 
@@ -65,8 +65,8 @@ extension StrategyInput {
     private func balance(_ node: Int, cpu: Int64, memory: Int64) -> Int64 {
         let (cpus, bytes) = (allocatable(.cpu, node), allocatable(.memory, node))
         guard cpus > 0, bytes > 0 else { return 100 }
-        let first = min(Double(requested(.cpu, node) &+ cpu) / Double(cpus), 1)
-        let second = min(Double(requested(.memory, node) &+ memory) / Double(bytes), 1)
+        let first = min((Double(requested(.cpu, node)) + Double(cpu)) / Double(cpus), 1)
+        let second = min((Double(requested(.memory, node)) + Double(memory)) / Double(bytes), 1)
         let difference = first > second ? first - second : second - first
         return Int64((1 - difference / 2) * 100)
     }

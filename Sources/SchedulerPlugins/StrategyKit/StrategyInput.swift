@@ -45,10 +45,12 @@ public import CSchedulerABI
     }
 
     /// The requests of the node's pods and this pod, where a container without a request counts with a default.
+    /// Saturates, as the host's sums do.
     @inline(__always)
     public func scoringTotal(_ resource: Resource, _ node: Int) -> Int64 {
-        unsafe all.scoring_requested[resource.rawValue * stride + node]
-            &+ pod.scoring_requests[resource.rawValue]
+        let (sum, overflows) = unsafe all.scoring_requested[resource.rawValue * stride + node]
+            .addingReportingOverflow(pod.scoring_requests[resource.rawValue])
+        return overflows ? .max : sum
     }
 
     /// Number of pods on the node.

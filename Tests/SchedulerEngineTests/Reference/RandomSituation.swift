@@ -31,8 +31,8 @@ struct RandomSituation {
         if !chance(6) { labels["topology.kubernetes.io/zone"] = pick(["z1", "z2", "z3"]) }
         if chance(2) { labels["disk"] = pick(["ssd", "hdd"]) }
         var amounts = ResourceAmounts(
-            milliCPU: Int64(pick([1000, 2000, 4000])), memoryBytes: Int64(pick([2, 4, 8])) << 30,
-            pods: Int64(pick([2, 10, 10])))
+            milliCPU: SaturatingInt(pick([1000, 2000, 4000])), memoryBytes: SaturatingInt(pick([2, 4, 8])) << 30,
+            pods: SaturatingInt(pick([2, 10, 10])))
         if chance(4) { amounts["example.com/gpu"] = 2 }
         var taints: [Taint] = []
         if chance(4) { taints.append(Taint("dedicated", "db", pick([.noSchedule, .preferNoSchedule, .noExecute]))) }
@@ -52,7 +52,7 @@ struct RandomSituation {
 
     private mutating func makePod(_ name: String) -> PodDescription {
         var requests = ResourceAmounts(
-            milliCPU: Int64(pick([0, 100, 500, 1000])), memoryBytes: Int64(pick([0, 0, 1, 2])) << 30)
+            milliCPU: SaturatingInt(pick([0, 100, 500, 1000])), memoryBytes: SaturatingInt(pick([0, 0, 1, 2])) << 30)
         if chance(8) { requests["example.com/gpu"] = 1 }
         var labels: [String: String] = [:]
         for key in ["app", "tier"] where !chance(3) { labels[key] = pick(["x", "y"]) }

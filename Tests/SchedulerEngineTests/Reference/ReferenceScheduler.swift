@@ -46,11 +46,11 @@ struct ReferenceScheduler {
 
     private func hasResources(_ pod: PodDescription, _ node: NodeDescription) -> Bool {
         let others = pods(on: node).map(\.requests.exact)
-        func fits(_ amount: (ResourceAmounts) -> Int64) -> Bool {
+        func fits(_ amount: (ResourceAmounts) -> SaturatingInt) -> Bool {
             let asked = amount(pod.requests.exact)
             return asked == 0 || others.map(amount).reduce(0, +) + asked <= amount(node.allocatable)
         }
-        return Int64(others.count) < node.allocatable.pods && fits(\.milliCPU) && fits(\.memoryBytes)
+        return SaturatingInt(others.count) < node.allocatable.pods && fits(\.milliCPU) && fits(\.memoryBytes)
             && fits { $0["example.com/gpu"] }
     }
 
@@ -185,7 +185,7 @@ struct ReferenceScheduler {
 
     private func leastAllocated(_ pod: PodDescription, _ node: NodeDescription) -> Int {
         let all = pods(on: node) + [pod]
-        func score(_ capacity: Int64, _ asked: (PodRequests) -> Int64) -> Int? {
+        func score(_ capacity: SaturatingInt, _ asked: (PodRequests) -> SaturatingInt) -> Int? {
             let sum = all.reduce(0) { $0 + asked($1.requests) }
             if capacity == 0 { return nil }
             return sum > capacity ? 0 : Int((capacity - sum) * 100 / capacity)
@@ -201,7 +201,7 @@ struct ReferenceScheduler {
         let own = pod.requests.exact
         if own.milliCPU == 0, own.memoryBytes == 0 { return 0 }
         func balance(_ pods: [PodDescription]) -> Int {
-            func fraction(_ capacity: Int64, _ amount: (ResourceAmounts) -> Int64) -> Double? {
+            func fraction(_ capacity: SaturatingInt, _ amount: (ResourceAmounts) -> SaturatingInt) -> Double? {
                 let sum = pods.reduce(0) { $0 + amount($1.requests.exact) }
                 return capacity == 0 ? nil : min(1, Double(sum) / Double(capacity))
             }

@@ -152,7 +152,7 @@ extension Words {
 
     fileprivate func cores(_ key: String) throws -> [(name: String, amounts: ResourceAmounts)] {
         try all(key).map { $0.split(separator: ":").map(String.init) }.map {
-            ($0[0], ResourceAmounts(milliCPU: try Self.amount($0[1], 1000)))
+            ($0[0], ResourceAmounts(milliCPU: SaturatingInt(try Self.amount($0[1], 1000))))
         }
     }
 

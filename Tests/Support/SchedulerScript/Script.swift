@@ -212,7 +212,7 @@ struct Words {
     }
 
     static func amount(_ text: String, _ unit: Int64) throws -> Int64 {
-        for (suffix, factor): (String, Int64) in [("Ki", 1 << 10), ("Mi", 1 << 20), ("Gi", 1 << 30)]
+        for (suffix, factor): (String, Int64) in [("Ki", 1 << 10), ("Mi", 1 << 20), ("Gi", 1 << 30), ("Ei", 1 << 60)]
         where text.hasSuffix(suffix) {
             return try required(Int64(text.dropLast(2))) * factor
         }
@@ -222,9 +222,10 @@ struct Words {
 
     private func amounts(_ pods: Int64) throws -> ResourceAmounts {
         var amounts = ResourceAmounts(
-            milliCPU: try amount("cpu", 1000) ?? 0, memoryBytes: try amount("memory") ?? 0,
-            ephemeralStorageBytes: try amount("storage") ?? 0, pods: pods)
-        if let gpus = try amount("gpu") { amounts["example.com/gpu"] = gpus }
+            milliCPU: SaturatingInt(try amount("cpu", 1000) ?? 0),
+            memoryBytes: SaturatingInt(try amount("memory") ?? 0),
+            ephemeralStorageBytes: SaturatingInt(try amount("storage") ?? 0), pods: SaturatingInt(pods))
+        if let gpus = try amount("gpu") { amounts["example.com/gpu"] = SaturatingInt(gpus) }
         return amounts
     }
 
@@ -290,7 +291,7 @@ struct Words {
         pod.alwaysRestarts = says("long-running")
         pod.deviceClaims = podDeviceClaims()
         pod.containerDevices = ContainerDeviceRequests([
-            .init("main", endsEarly: false, requests: ["example.com/gpu": try amount("gpu") ?? 0])
+            .init("main", endsEarly: false, requests: ["example.com/gpu": SaturatingInt(try amount("gpu") ?? 0)])
         ])
         return pod
     }

@@ -5,8 +5,8 @@ import StrategyHost
 /// A scheduling engine with nodes in three zones. Each node has 32 cores, 128 GiB and a maximum of 110 pods.
 struct Cluster: ~Copyable {
     private var engine: SchedulerEngine
-    private let cores: Int64 = 32
-    private let gibibytes: Int64 = 128
+    private let cores: SaturatingInt = 32
+    private let gibibytes: SaturatingInt = 128
 
     init(nodes: Int, host: PluginHost) {
         engine = SchedulerEngine(strategy: host)
@@ -100,8 +100,8 @@ struct Cluster: ~Copyable {
     private func usedNodes() -> Int { engine.nodesInUse }
 
     private func bound(_ services: [Service]) -> Double {
-        let cpu = services.reduce(0) { $0 + $1.milliCPU * Int64($1.replicas) }
-        let memory = services.reduce(0) { $0 + $1.memoryBytes * Int64($1.replicas) }
+        let cpu = services.reduce(0) { $0 + $1.milliCPU * SaturatingInt($1.replicas) }
+        let memory = services.reduce(0) { $0 + $1.memoryBytes * SaturatingInt($1.replicas) }
         return max(Double(cpu) / Double(cores * 1000), Double(memory) / Double(gibibytes << 30))
     }
 }
@@ -110,15 +110,15 @@ struct Cluster: ~Copyable {
 struct Service {
     let number: Int
     let replicas: Int
-    let milliCPU: Int64
-    let memoryBytes: Int64
+    let milliCPU: SaturatingInt
+    let memoryBytes: SaturatingInt
 
     init(_ number: Int, _ random: inout SeededRandom) {
         self.number = number
         replicas = 1 + Int(random.next() % 20)
-        let cores = [250, 500, 1000, 1500, 2000, 4000, 8000] as [Int64]
+        let cores = [250, 500, 1000, 1500, 2000, 4000, 8000] as [SaturatingInt]
         milliCPU = cores[Int(random.next() % 7)]
-        memoryBytes = milliCPU * Int64(1 + random.next() % 8) * (1 << 30) / 1000
+        memoryBytes = milliCPU * SaturatingInt(1 + random.next() % 8) * (1 << 30) / 1000
     }
 
     func pod(_ replica: Int) -> PodDescription {

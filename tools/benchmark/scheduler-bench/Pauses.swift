@@ -13,7 +13,7 @@ import Synchronization
     print(
         "1000 exchanges of the strategy at 1000 pods a second: median \(pauses.median), 99 % \(pauses.most), "
             + "longest \(pauses.longest); \(lost) pods lost or placed twice")
-    for (name, milliCPU) in [("fits", 100), ("does not fit", 64_000)] as [(String, Int64)] {
+    for (name, milliCPU) in [("fits", 100), ("does not fit", 64_000)] as [(String, SaturatingInt)] {
         let times = cluster.explanations(milliCPU: milliCPU, count: 100)
         print("explanation of a pod that \(name): median \(times.median), longest \(times.longest)")
     }
@@ -112,7 +112,7 @@ extension Cluster {
     }
 
     /// Returns the times of explanations of one pod.
-    mutating func explanations(milliCPU: Int64, count: Int) -> Times {
+    mutating func explanations(milliCPU: SaturatingInt, count: Int) -> Times {
         let pod = PodDescription.replica("explained-\(milliCPU)", 0, milliCPU: milliCPU)
         add(pod)
         var times = Times()

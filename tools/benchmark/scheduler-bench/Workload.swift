@@ -81,7 +81,8 @@ enum Workload: CaseIterable {
         case .variedJobs:
             var random = SeededRandom(seed: UInt64(number))
             let amounts = ResourceAmounts(
-                milliCPU: Int64(1 + random.next() % 16) * 250, memoryBytes: Int64(2 + random.next() % 63) << 26)
+                milliCPU: SaturatingInt(1 + random.next() % 16) * 250,
+                memoryBytes: SaturatingInt(2 + random.next() % 63) << 26)
             return PodDescription(
                 name: PodName("default", "job-\(number)"), uid: "job-\(number)", labels: ["job-name": "job-\(number)"],
                 requests: PodRequests(containers: [ContainerRequests(amounts)]), owner: "job-\(number)")
@@ -97,7 +98,7 @@ enum Workload: CaseIterable {
 extension PodDescription {
     /// A pod of a Deployment.
     static func replica(
-        _ app: String, _ number: Int, milliCPU: Int64 = 100, on node: String? = nil
+        _ app: String, _ number: Int, milliCPU: SaturatingInt = 100, on node: String? = nil
     ) -> PodDescription {
         let amounts = ResourceAmounts(milliCPU: milliCPU, memoryBytes: 200 << 20)
         let labels: Labels = ["app": app, "pod-template-hash": "\(app)-6799fc88d8"]

@@ -18,7 +18,7 @@ extension NodeDescription {
             isUnschedulable: node.spec.unschedulable,
             allocatable: ResourceAmounts(node.status.allocatable), features: Set(node.status.declaredFeatures))
         images = node.status.images.flatMap { image in
-            image.names.map { NodeImage(ImageNames.shared.unique($0), sizeBytes: Int64(image.sizeBytes)) }
+            image.names.map { NodeImage(ImageNames.shared.unique($0), sizeBytes: SaturatingInt(image.sizeBytes)) }
         }
         isOptedOut = node.isOptedOutOfMoves
         createdAtSeconds = node.metadata.creationTimestamp?.seconds ?? 0
@@ -33,16 +33,17 @@ extension Taint {
 }
 
 extension ResourceAmounts {
+    /// A negative amount counts as none. Metrics, dumps and the statuses of pods can have one.
     init(_ amounts: [String: Quantity]) {
         self.init()
         var others: [ExtendedAmount] = []
         for (name, quantity) in amounts {
             switch name {
-            case "cpu": milliCPU = Int64(quantity.milliunits)
-            case "memory": memoryBytes = Int64(quantity.units)
-            case "ephemeral-storage": ephemeralStorageBytes = Int64(quantity.units)
-            case "pods": pods = Int64(quantity.units)
-            default: others.append(ExtendedAmount(name, Int64(quantity.units)))
+            case "cpu": milliCPU = max(quantity.milliunits, 0)
+            case "memory": memoryBytes = max(quantity.units, 0)
+            case "ephemeral-storage": ephemeralStorageBytes = max(quantity.units, 0)
+            case "pods": pods = max(quantity.units, 0)
+            default: others.append(ExtendedAmount(name, max(quantity.units, 0)))
             }
         }
         for other in others.sorted(by: { $0.name < $1.name }) { self[other.name] = other.amount }
@@ -133,6 +134,11 @@ extension MetaV1.OwnerReference {
     }
 }
 
+extension Int32 {
+    /// The weight of a preference, in the range that validation allows. Nothing validates the pods of a dump.
+    fileprivate init(weight: Int) { self.init(Swift.min(Swift.max(weight, 0), 100)) }
+}
+
 extension InterPodRules {
     fileprivate init(_ spec: CoreV1.PodSpec, namespace: String, _ labels: Labels) {
         func terms(_ terms: [CoreV1.PodAffinityTerm]?) -> [PodAffinityTerm] {
@@ -141,7 +147,7 @@ extension InterPodRules {
         func preferred(_ terms: [CoreV1.WeightedPodAffinityTerm]?, _ sign: Int32) -> [WeightedPodTerm] {
             (terms ?? []).map {
                 WeightedPodTerm(
-                    weight: sign * Int32(clamping: $0.weight),
+                    weight: sign * Int32(weight: $0.weight),
                     PodAffinityTerm($0.podAffinityTerm, namespace: namespace, labels))
             }
         }
@@ -180,7 +186,7 @@ extension PodAffinityTerm {
 extension SpreadConstraint {
     fileprivate init(_ constraint: CoreV1.TopologySpreadConstraint, _ labels: Labels) {
         self.init(
-            topologyKey: constraint.topologyKey, skewMax: Int32(clamping: constraint.maxSkew),
+            topologyKey: constraint.topologyKey, skewMax: Int32(clamping: max(constraint.maxSkew, 1)),
             selector: constraint.labelSelector.map {
                 .init(
                     requirements(of: $0) + requirements(constraint.matchLabelKeys, .in, labels))
@@ -219,7 +225,7 @@ extension NodeDemand {
             nodeSelector: Labels(spec.nodeSelector.map { ($0.key, $0.value) }),
             required: required?.nodeSelectorTerms.map(NodeSelectorTerm.init),
             preferred: preferred.map {
-                PreferredTerm(weight: Int32(clamping: $0.weight), NodeSelectorTerm($0.preference))
+                PreferredTerm(weight: Int32(weight: $0.weight), NodeSelectorTerm($0.preference))
             },
             tolerations: spec.tolerations.map(Toleration.init), features: spec.requiredFeatures)
     }
@@ -273,7 +279,7 @@ extension ContainerDeviceRequests {
             all.enumerated().map { index, container in
                 Container(
                     container.name, endsEarly: index < initCount && !container.isSidecar,
-                    requests: container.resources.requests.mapValues { Int64($0.units) })
+                    requests: container.resources.requests.mapValues(\.units))
             })
     }
 }

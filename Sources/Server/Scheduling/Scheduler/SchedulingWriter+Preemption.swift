@@ -72,7 +72,7 @@ extension DisruptionBudget {
         self.init(
             namespace: budget.metadata.namespace,
             selector: budget.spec.selector.map { .init(requirements(of: $0)) },
-            disruptionsAllowed: Int32(clamping: budget.status.disruptionsAllowed),
+            disruptionsAllowed: Int32(clamping: max(budget.status.disruptionsAllowed, 0)),
             disruptedPods: Set(budget.status.disruptedPods.keys))
         desiredHealthy = budget.status.desiredHealthy
         releasesUnreadyPods = budget.spec.unhealthyPodEvictionPolicy == "AlwaysAllow"

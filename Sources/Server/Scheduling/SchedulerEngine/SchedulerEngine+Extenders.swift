@@ -12,7 +12,7 @@ public struct Consultation: Equatable, Sendable {
 /// What extenders say about the nodes of a ``Consultation``.
 public struct ExtenderAdvice: Equatable, Sendable {
     /// The nodes that pass, with what is added to their scores.
-    public var scores: [String: Int64] = [:]
+    public var scores: [String: SaturatingInt] = [:]
     /// Why the other nodes do not pass.
     public var reasons: [String: String] = [:]
     /// Why an extender that must be asked has not responded.
@@ -66,7 +66,7 @@ extension SchedulerEngine {
         for (name, added) in advice.scores {
             guard let node = table.indexByName[name], cache.feasible[node] != 0 else { continue }
             if name == entry.nominatedNode { return node }
-            let score: Int128 = Int128(added) * scale + Int128(own[node])
+            let score: Int128 = Int128(added.value) * scale + Int128(own[node])
             if best.map({ (score, $0.node) > ($0.score, node) }) ?? true { best = (node, score) }
         }
         return best?.node

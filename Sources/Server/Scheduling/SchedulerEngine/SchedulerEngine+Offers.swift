@@ -125,12 +125,13 @@ extension SchedulerEngine {
         var offered: [Offer] = []
         for (node, improvedAt) in offers.nodes {
             guard let trial = fittingTrial(of: lane.smallest, on: node, mayPreempt: mayPreempt) else { continue }
+            let freed: ResourceAmounts = trial.freed(in: table)
             // A pod that requests nothing of a resource fits on a node that is overcommitted.
-            func free(_ row: Int, _ freed: Int64) -> Int64 { max(0, table.free(row, node).addingSaturating(freed)) }
+            func free(_ row: Int, _ freed: SaturatingInt) -> SaturatingInt { max(0, table.free(row, node) + freed) }
             let room = Backlog.Size(
-                milliCPU: free(NodeTable.cpuRow, trial.freed.milliCPU),
-                memoryBytes: free(NodeTable.memoryRow, trial.freed.memoryBytes),
-                storageBytes: free(NodeTable.ephemeralStorageRow, trial.freed.ephemeralStorageBytes))
+                milliCPU: free(NodeTable.cpuRow, freed.milliCPU),
+                memoryBytes: free(NodeTable.memoryRow, freed.memoryBytes),
+                storageBytes: free(NodeTable.ephemeralStorageRow, freed.ephemeralStorageBytes))
             largest.grow(to: room)
             offered.append(Offer(trial: trial, room: room, improvedAt: improvedAt))
         }

@@ -8,9 +8,9 @@ extension DeviceAmount {
     init(_ quantity: Quantity) {
         let (amount, billion) = (quantity.amount, 9)
         var (billionths, exponent) = (amount.mantissa, amount.exponent + billion)
-        while exponent > 0 {
+        while exponent > 0, billionths != 0 {
             let (product, overflows) = billionths.multipliedReportingOverflow(by: 10)
-            // Far above what a device has.
+            // Far above the limit of an amount.
             if overflows { break }
             (billionths, exponent) = (product, exponent - 1)
         }
@@ -187,7 +187,7 @@ extension DeviceRequest.Choice {
     fileprivate init(_ request: ResourceV1.ExactDeviceRequest) {
         self.init(
             deviceClass: request.deviceClassName, selectors: request.selectors.compactMap(\.cel?.expression),
-            count: request.allocationMode == "All" ? nil : request.count)
+            count: request.allocationMode == "All" ? nil : max(request.count, 0))
         isAdmin = request.adminAccess == true
         (tolerations, capacity) = (
             request.tolerations.map(DeviceToleration.init),
@@ -199,7 +199,7 @@ extension DeviceRequest.Choice {
         self.init(
             name: request.name, deviceClass: request.deviceClassName,
             selectors: request.selectors.compactMap(\.cel?.expression),
-            count: request.allocationMode == "All" ? nil : request.count)
+            count: request.allocationMode == "All" ? nil : max(request.count, 0))
         (tolerations, capacity) = (
             request.tolerations.map(DeviceToleration.init),
             request.capacity?.requests.mapValues { DeviceAmount($0) } ?? [:]

@@ -10,7 +10,7 @@ import Wire
 /// - Source: the types of k8s.io/kube-scheduler/extender/v1. Go reads their names in any case.
 struct Extenders: Sendable {
     /// Extenders score from 0 to 10, and plugins from 0 to 100.
-    private static let scoreFactor: Int64 = 10
+    private static let scoreFactor: SaturatingInt = 10
 
     private let all: [Extender]
     private let client: any APIClient
@@ -79,11 +79,11 @@ struct Extenders: Sendable {
     }
 
     private func score(
-        _ scores: inout [String: Int64], for pod: CoreV1.Pod, by extender: Extender
+        _ scores: inout [String: SaturatingInt], for pod: CoreV1.Pod, by extender: Extender
     ) async throws(ExtenderFailure) {
         guard let verb = extender.prioritizeVerb else { return }
         let response: [UInt8] = try await extender.call(verb, arguments(pod, scores.keys.sorted(), for: extender))
-        var sums: [String: Int64] = scores
+        var sums: [String: SaturatingInt] = scores
         for element in JSONParts.children(of: response[...]) ?? [] {
             // Go reads null and a missing field as zero.
             if element.starts(with: "null".utf8) { continue }
@@ -95,8 +95,7 @@ struct Extenders: Sendable {
                     description: "the extender at \(extender.url) has sent a score that is no integer")
             }
             let host: String = JSONParts.text(entry["host"])
-            let added: Int64 = Int64(clamping: Int128(score) * Int128(extender.weight * Self.scoreFactor))
-            sums[host] = sums[host]?.addingSaturating(added)
+            sums[host]? += SaturatingInt(score) * SaturatingInt(extender.weight) * Self.scoreFactor
         }
         scores = sums
     }

@@ -8,7 +8,7 @@ import Wire
 /// assumed to use as much as the others, which is true of memory and overestimates CPU.
 struct ObservedAutoscaling: Sendable {
     /// Time that a new autoscaler has to find its metrics. One that finds none does not scale.
-    private static let startSeconds: Int64 = 90
+    private static let startSeconds: SaturatingInt = 90
 
     /// nil if it scales another kind.
     let deployment: PodName?
@@ -34,7 +34,7 @@ struct ObservedAutoscaling: Sendable {
     func endOfRisk(replicas: Int) -> Int64 {
         guard replicas < replicasMax else { return .min }
         if ratio * Double(replicas + 1) > Double(replicas) { return .max }
-        return blindSinceSeconds?.addingSaturating(Self.startSeconds) ?? .min
+        return blindSinceSeconds.map { Int64(SaturatingInt($0) + Self.startSeconds) } ?? .min
     }
 
     /// Returns nil if the metric has no value.

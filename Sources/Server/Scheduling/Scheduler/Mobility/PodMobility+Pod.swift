@@ -45,7 +45,7 @@ extension PodMobility {
     /// A duration counts from the start of the pod. Any other value protects it forever.
     private static func endOfProtection(_ value: String, startSeconds: Int64?) -> Int64 {
         guard let duration = try? GoDuration(parsing: value), let startSeconds else { return .max }
-        return startSeconds.addingSaturating(duration.duration.components.seconds)
+        return (Timestamp(seconds: startSeconds) + duration.duration).seconds
     }
 
     private mutating func addLocalData(_ volumes: [CoreV1.Volume], _ annotations: [String: String]) {

@@ -48,7 +48,7 @@ extension ResourceAmounts {
 
 extension Quantity {
     /// - Parameter amount: In thousandths of a core for cpu, otherwise in whole units.
-    fileprivate init(_ amount: Int64, of resource: String) {
+    fileprivate init(_ amount: SaturatingInt, of resource: String) {
         switch resource {
         case "cpu": self.init(milli: Int(amount))
         case "memory", "ephemeral-storage": self.init(Int(amount), format: .binarySI)
@@ -57,11 +57,11 @@ extension Quantity {
     }
 
     /// Rounded up to a unit of 1024 that leaves at most four digits.
-    fileprivate static func roundedUp(bytes: Int64) -> Quantity {
-        var unit: Int64 = 1
-        while bytes / unit >= 10_000, unit < 1 << 50 { unit <<= 10 }
-        let (rounded, overflow) = (bytes / unit + (bytes % unit == 0 ? 0 : 1)).multipliedReportingOverflow(by: unit)
-        return Quantity(Int(overflow ? bytes : rounded), format: .binarySI)
+    fileprivate static func roundedUp(bytes: SaturatingInt) -> Quantity {
+        var unit: SaturatingInt = 1
+        while bytes / unit >= 10_000 { unit *= 1024 }
+        let count: SaturatingInt = bytes / unit + (bytes % unit == 0 ? 0 : 1)
+        return Quantity(Int(count * unit), format: .binarySI)
     }
 }
 

@@ -41,9 +41,7 @@ struct ResourceMetrics: Sendable {
             guard let now, let time else { return true }
             return now - time <= Self.ageMax
         }
-        func amounts(_ usage: [String: Quantity]) -> UsedAmounts {
-            pointwiseMax(ResourceAmounts(usage).cpuAndMemory, .zero)
-        }
+        func amounts(_ usage: [String: Quantity]) -> UsedAmounts { ResourceAmounts(usage).cpuAndMemory }
         var sample = UsageSample()
         for pod in pods where isFresh(pod.timestamp) {
             let name = PodName(pod.metadata.namespace, pod.metadata.name)

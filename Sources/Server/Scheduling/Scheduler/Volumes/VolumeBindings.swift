@@ -212,7 +212,7 @@ struct VolumeBindings: Sendable {
         _ driver: String, for claim: CoreV1.PersistentVolumeClaim
     ) -> [EngineSelector]? {
         guard reportingDrivers.contains(driver) else { return nil }
-        let bytes = Int64(claim.requestedStorage.units)
+        let bytes: SaturatingInt = claim.requestedStorage.units
         return capacities.sorted { "\($0.key)" < "\($1.key)" }.compactMap { _, capacity in
             capacity.storageClass == claim.storageClass ?? "" && capacity.volumeBytesMax >= bytes ? capacity.nodes : nil
         }

@@ -111,13 +111,13 @@ struct StorageClassDescription: Sendable {
 /// The storage that a driver has left near some nodes.
 struct CapacityDescription: Sendable {
     var storageClass: String
-    var volumeBytesMax: Int64
+    var volumeBytesMax: SaturatingInt
     /// nil for no node.
     var nodes: EngineSelector?
 
     init(_ capacity: StorageV1.CSIStorageCapacity) {
         storageClass = capacity.storageClassName
-        volumeBytesMax = Int64((capacity.maximumVolumeSize ?? capacity.capacity)?.units ?? -1)
+        volumeBytesMax = (capacity.maximumVolumeSize ?? capacity.capacity)?.units ?? -1
         nodes = capacity.nodeTopology.map { EngineSelector(requirements(of: $0)) }
     }
 }

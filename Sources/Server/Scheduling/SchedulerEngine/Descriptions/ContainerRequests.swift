@@ -24,15 +24,15 @@ public struct PodRequests: Hashable, Sendable {
     public var exact: ResourceAmounts
     /// For scores: like `exact`, but a container without a cpu or memory request counts with
     /// ``cpuAssumedMilli`` or ``memoryAssumedBytes``.
-    public var scoringMilliCPU: Int64
-    public var scoringMemoryBytes: Int64
+    public var scoringMilliCPU: SaturatingInt
+    public var scoringMemoryBytes: SaturatingInt
 
-    public static let cpuAssumedMilli: Int64 = 100
-    public static let memoryAssumedBytes: Int64 = 200 << 20
+    public static let cpuAssumedMilli: SaturatingInt = 100
+    public static let memoryAssumedBytes: SaturatingInt = 200 << 20
 
     public init(
-        exact: ResourceAmounts, scoringMilliCPU: Int64? = nil,
-        scoringMemoryBytes: Int64? = nil
+        exact: ResourceAmounts, scoringMilliCPU: SaturatingInt? = nil,
+        scoringMemoryBytes: SaturatingInt? = nil
     ) {
         self.exact = exact
         self.scoringMilliCPU = scoringMilliCPU ?? exact.milliCPU

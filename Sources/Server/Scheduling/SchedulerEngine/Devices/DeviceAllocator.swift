@@ -113,7 +113,8 @@ struct DeviceAllocator {
                 }
                 requests.append(prepared)
             }
-            let least = requests.reduce(Int64(0)) { $0.addingSaturating(Int64($1.map(\.count).min() ?? 0)) }
+            var least: SaturatingInt = 0
+            for choices in requests { least += SaturatingInt(choices.map(\.count).min() ?? 0) }
             if least > Self.devicesMax {
                 throw DeviceFailure(
                     claim,

@@ -48,22 +48,15 @@ extension DeviceCapacity.Range {
     fileprivate func rounded(_ amount: DeviceAmount) -> DeviceAmount {
         if amount < min { return min }
         guard let step = step?.units, step > 0 else { return amount }
-        let excess = amount.units.subtractingClamping(min.units)
-        let steps = excess / step + (excess % step == 0 ? 0 : 1)
-        return DeviceAmount(
-            billionths: (Int128(min.units) + Int128(steps) * Int128(step)) * 1_000_000_000, format: .binarySI)
+        let excess: SaturatingInt = amount.units - min.units
+        let steps: SaturatingInt = excess / step + (excess % step == 0 ? 0 : 1)
+        let units: Int128 = Int128(min.units.value) + Int128(steps.value) * Int128(step.value)
+        return DeviceAmount(billionths: units * 1_000_000_000, format: .binarySI)
     }
 
     fileprivate func contains(_ amount: DeviceAmount) -> Bool {
         if let max, amount > max { return false }
         guard let step = step?.units, step > 0 else { return true }
-        return amount.units.subtractingClamping(min.units) % step == 0
-    }
-}
-
-extension Int64 {
-    fileprivate func subtractingClamping(_ other: Int64) -> Int64 {
-        let (difference, overflow) = subtractingReportingOverflow(other)
-        return overflow ? (other > 0 ? .min : .max) : difference
+        return (amount.units - min.units) % step == 0
     }
 }

@@ -6,9 +6,9 @@ public final class ContainerDeviceRequests: Hashable, Sendable {
         /// Whether it ends before the others begin, which then get its devices.
         public var endsEarly: Bool
         /// By the names of all its resources.
-        public var requests: [String: Int64]
+        public var requests: [String: SaturatingInt]
 
-        public init(_ name: String, endsEarly: Bool, requests: [String: Int64]) {
+        public init(_ name: String, endsEarly: Bool, requests: [String: SaturatingInt]) {
             (self.name, self.endsEarly, self.requests) = (name, endsEarly, requests)
         }
     }
@@ -71,7 +71,7 @@ struct ExtendedDemand: Hashable, Sendable {
     /// most beside them is for all.
     private func add(_ resource: String, to claim: inout ExtendedResourceClaim) {
         let containers = requests.containers
-        func amount(_ index: Int) -> Int { Int(clamping: containers[index].requests[resource] ?? 0) }
+        func amount(_ index: Int) -> Int { Int(containers[index].requests[resource] ?? 0) }
         func name(_ index: Int) -> String {
             let position = containers[index].requests.keys.sorted().firstIndex(of: resource) ?? 0
             return "container-\(index)-request-\(position)"

@@ -120,17 +120,19 @@ extension NodeTable {
     /// Adds the resources of which a node has too little for a class of pods.
     fileprivate func addShortages(on node: Int, for podClass: PodClass, to found: inout PlacementExplanation.Node) {
         let name = found.name
-        func add(_ resource: String, _ reason: String, missing: Int64) {
+        func add(_ resource: String, _ reason: String, missing: SaturatingInt) {
             found.add(.resources, reason, missing: [ExtendedAmount(resource, missing)])
         }
         let freePods = free(Self.podsRow, node)
         if freePods < 1 {
-            add("pods", "Too many pods", missing: Int64(1).addingSaturating(freePods == .min ? .max : -freePods))
+            add("pods", "Too many pods", missing: 1 - freePods)
             found.changes.add(.removePod(node: name))
         }
-        func check(_ resource: String, _ reason: String, _ request: Int64, offered: Int64, free: Int64) {
+        func check(
+            _ resource: String, _ reason: String, _ request: SaturatingInt, offered: SaturatingInt, free: SaturatingInt
+        ) {
             guard request > 0, request > free else { return }
-            let missing = request.addingSaturating(free == .min ? .max : -free)
+            let missing = request - free
             add(resource, reason, missing: missing)
             if missing < request {
                 found.changes.add(.less(resource: resource, amount: missing), part: Double(missing) / Double(request))
@@ -143,7 +145,7 @@ extension NodeTable {
             }
         }
         let requests = podClass.key.requests.exact
-        func check(_ resource: String, _ reason: String, _ request: Int64, row: Int) {
+        func check(_ resource: String, _ reason: String, _ request: SaturatingInt, row: Int) {
             check(resource, reason, request, offered: allocatable[row * stride + node], free: free(row, node))
         }
         check("cpu", "Insufficient cpu", requests.milliCPU, row: Self.cpuRow)

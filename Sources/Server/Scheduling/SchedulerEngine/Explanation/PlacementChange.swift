@@ -1,7 +1,7 @@
 /// One change that removes an obstacle between a pod and a node.
 public enum PlacementChange: Hashable, Sendable {
     /// The pod requests less of a resource. CPU is in thousandths of a core.
-    case less(resource: String, amount: Int64)
+    case less(resource: String, amount: SaturatingInt)
     case tolerate(Taint)
     /// The node gets labels that the pod's node selector requires.
     case label(node: String, Labels)

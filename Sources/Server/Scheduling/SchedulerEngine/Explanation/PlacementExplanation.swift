@@ -108,7 +108,7 @@ extension PlacementExplanation.Node {
 
 extension ResourceAmounts {
     /// Reads the rows cpu and memory.
-    fileprivate init(_ rows: Column<Int64>, at index: Int, stride: Int) {
+    fileprivate init(_ rows: AmountColumn, at index: Int, stride: Int) {
         self.init(milliCPU: rows[index], memoryBytes: rows[stride + index])
     }
 }

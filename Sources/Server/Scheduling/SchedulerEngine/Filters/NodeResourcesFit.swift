@@ -1,9 +1,9 @@
 /// NodeResourcesFit: the node has what the pod requests left.
 extension NodeTable {
     func hasCapacity(_ trial: NodeTrial, for pod: PodClass) -> Bool {
-        let (node, freed) = (trial.node, trial.freed)
-        func isEnough(_ request: Int64, _ row: Int, _ freed: Int64) -> Bool {
-            request <= 0 || request <= free(row, node).addingSaturating(freed)
+        let (node, freed) = (trial.node, trial.freed(in: self))
+        func isEnough(_ request: SaturatingInt, _ row: Int, _ freed: SaturatingInt) -> Bool {
+            request <= 0 || request <= free(row, node) + freed
         }
         let requests = pod.key.requests.exact
         return isEnough(1, Self.podsRow, freed.pods) && isEnough(requests.milliCPU, Self.cpuRow, freed.milliCPU)
@@ -11,7 +11,7 @@ extension NodeTable {
             && isEnough(requests.ephemeralStorageBytes, Self.ephemeralStorageRow, freed.ephemeralStorageBytes)
             && requests.extended.allSatisfy {
                 $0.amount <= 0 || isDelegated($0.name, node, pod)
-                    || $0.amount <= amounts(of: $0.name, node).free.addingSaturating(freed[$0.name])
+                    || $0.amount <= amounts(of: $0.name, node).free + freed[$0.name]
             }
     }
 
@@ -22,18 +22,18 @@ extension NodeTable {
     /// - Returns: false, without writing, for a pod with unusual requests.
     func writeShortageMasks(for pod: PodClass, to masks: Column<UInt8>) -> Bool {
         let requests: ResourceAmounts = pod.key.requests.exact
-        var rows: [(row: Int, request: Int64)] = []
+        var rows: [(row: Int, request: SaturatingInt)] = []
         forEachRow(of: requests) { if $1 > 0 { rows.append(($0, $1)) } }
         guard rows.count < UInt8.bitWidth, rows.allSatisfy({ $0.request < NodeLoads.comparedMax }),
             pod.delegatedResources.isEmpty, requests.extended.allSatisfy({ row(of: $0.name) != nil })
         else { return false }
         precondition(stride <= masks.count && stride.isMultiple(of: Self.blockCount))
         // Narrowing to bytes costs more than comparing, so it is done once for all rows. The stride is a multiple of
-        // the block, and all columns have the stride.
+        // the block, and all columns have the stride. Differences wrap only for exceptions.
         for start in Swift.stride(from: 0, to: slotCount, by: Self.blockCount) {
             var wide = InlineArray<64, UInt64>(repeating: 0)
             for bit in rows.indices {
-                let (row, request) = rows[bit]
+                let (row, request) = (rows[bit].row, rows[bit].request.value)
                 let forGood: UInt64 = row == Self.podsRow ? 0 : 0x80
                 let first: Int = row * stride + start
                 let (offered, used) = unsafe (allocatable.base + first, requested.base + first)
@@ -67,17 +67,20 @@ extension NodeTable {
 
     /// Returns all insufficient resources of the node.
     func shortages(_ trial: NodeTrial, for pod: PodClass) -> [InsufficientResource] {
-        let (node, freed) = (trial.node, trial.freed)
+        let (node, freed) = (trial.node, trial.freed(in: self))
         var shortages: [InsufficientResource] = []
-        if free(Self.podsRow, node).addingSaturating(freed.pods) < 1 {
+        if free(Self.podsRow, node) + freed.pods < 1 {
             shortages.append(InsufficientResource(reason: "Too many pods", isForGood: false))
         }
-        func check(_ name: String, _ amounts: (offered: Int64, free: Int64), _ request: Int64, _ freed: Int64) {
-            guard request > 0, request > amounts.free.addingSaturating(freed) else { return }
+        func check(
+            _ name: String, _ amounts: (offered: SaturatingInt, free: SaturatingInt), _ request: SaturatingInt,
+            _ freed: SaturatingInt
+        ) {
+            guard request > 0, request > amounts.free + freed else { return }
             shortages.append(
                 InsufficientResource(reason: "Insufficient \(name)", isForGood: request > amounts.offered))
         }
-        func amounts(_ row: Int) -> (offered: Int64, free: Int64) {
+        func amounts(_ row: Int) -> (offered: SaturatingInt, free: SaturatingInt) {
             (allocatable[row * stride + node], free(row, node))
         }
         let requests = pod.key.requests.exact

@@ -4,9 +4,9 @@
 struct Backlog {
     /// The requests that differ within a lane, or the room for them.
     struct Size: Equatable {
-        var milliCPU: Int64 = 0
-        var memoryBytes: Int64 = 0
-        var storageBytes: Int64 = 0
+        var milliCPU: SaturatingInt = 0
+        var memoryBytes: SaturatingInt = 0
+        var storageBytes: SaturatingInt = 0
 
         /// Takes the place of a pod that has left.
         fileprivate static let vacant: Size = Size(milliCPU: .max, memoryBytes: .max, storageBytes: .max)

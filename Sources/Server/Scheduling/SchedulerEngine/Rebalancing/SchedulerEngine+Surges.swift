@@ -67,7 +67,7 @@ extension SchedulerEngine {
             else { return false }
             let limit: Int = (conditions.owners[owner] ?? OwnerDescription(replicas: 1)).startSecondsMax
             let seconds: Int = pod.nodeName == nil ? min(pendingSeconds, limit) : limit
-            return pod.createdAtSeconds.addingSaturating(Int64(seconds)) > conditions.nowSeconds
+            return SaturatingInt(pod.createdAtSeconds) + SaturatingInt(seconds) > conditions.nowSeconds
         }
     }
 }

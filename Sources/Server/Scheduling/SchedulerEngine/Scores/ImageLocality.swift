@@ -18,16 +18,16 @@ public struct PodImages: Hashable, Sendable {
 /// An image on a node, under one of its names.
 public struct NodeImage: Hashable, Sendable {
     public var name: String
-    public var sizeBytes: Int64
+    public var sizeBytes: SaturatingInt
 
-    public init(_ name: String, sizeBytes: Int64) { (self.name, self.sizeBytes) = (name, sizeBytes) }
+    public init(_ name: String, sizeBytes: SaturatingInt) { (self.name, self.sizeBytes) = (name, sizeBytes) }
 }
 
 /// The nodes that have each image.
 struct ImageTable {
     struct Image {
         /// As the first node reported it.
-        var sizeBytes: Int64
+        var sizeBytes: SaturatingInt
         var nodes: Set<Int> = []
     }
 
@@ -50,28 +50,29 @@ struct ImageTable {
 /// ImageLocality: nodes that have the images of a class are better, the more so the larger these are.
 struct ImageScores {
     /// An image on few nodes counts less, so that these do not get all pods.
-    private var images: [(nodes: Set<Int>, bytes: Int64)] = []
-    private let bytesMax: Int64
+    private var images: [(nodes: Set<Int>, bytes: SaturatingInt)] = []
+    private let bytesMax: SaturatingInt
 
-    private static let bytesMin: Int64 = 23 << 20
-    private static let containerBytesMax: Int64 = 1000 << 20
+    private static let bytesMin: SaturatingInt = 23 << 20
+    private static let containerBytesMax: SaturatingInt = 1000 << 20
 
     /// - Returns: nil if all nodes have the score 0.
     init?(_ podClass: PodClass, _ table: borrowing NodeTable) {
         let wanted = podClass.key.images
-        bytesMax = Self.containerBytesMax * Int64(wanted.containerCount)
+        bytesMax = Self.containerBytesMax * SaturatingInt(wanted.containerCount)
         guard wanted.containerCount > 0, !table.images.byName.isEmpty else { return nil }
         for name in wanted.names {
             guard let image = table.images.byName[name] else { continue }
             let part = Double(image.nodes.count) / Double(table.nodeCount)
-            images.append((image.nodes, Int64(Double(image.sizeBytes) * part)))
+            images.append((image.nodes, SaturatingInt(Double(image.sizeBytes) * part)))
         }
-        if images.reduce(0, { $0.addingSaturating($1.bytes) }) <= Self.bytesMin { return nil }
+        if images.reduce(SaturatingInt.zero, { $0 + $1.bytes }) <= Self.bytesMin { return nil }
     }
 
     func score(_ node: Int) -> Int32 {
-        let bytes = images.reduce(0 as Int64) { $1.nodes.contains(node) ? $0.addingSaturating($1.bytes) : $0 }
-        return Int32(100 * (min(max(bytes, Self.bytesMin), bytesMax) - Self.bytesMin) / (bytesMax - Self.bytesMin))
+        let bytes: SaturatingInt = images.reduce(0) { $1.nodes.contains(node) ? $0 + $1.bytes : $0 }
+        let counted: SaturatingInt = min(max(bytes, Self.bytesMin), bytesMax) - Self.bytesMin
+        return Int32(Int64(100 * counted / (bytesMax - Self.bytesMin)))
     }
 
     /// Adds the weighted score to `totals`.
@@ -82,7 +83,7 @@ struct ImageScores {
     // MARK: For decisions that do not look at all nodes
 
     /// The scores change only with these numbers, or when a node gets or loses an image.
-    var bytes: [Int64] { images.map(\.bytes) }
+    var bytes: [SaturatingInt] { images.map(\.bytes) }
     var nodeCount: Int { images.reduce(0) { $0 + $1.nodes.count } }
     func forEachNode(_ body: (Int) -> Void) { for image in images { image.nodes.forEach(body) } }
 }

@@ -5,12 +5,12 @@ extension NodeLoads {
     func writeScores(
         _ requests: PodRequests, _ weights: ScoreWeights, to scores: Column<Int32>, _ table: borrowing NodeTable
     ) -> Bool {
-        let amounts: [Int64] = [
+        let amounts: [SaturatingInt] = [
             requests.exact.milliCPU, requests.exact.memoryBytes, requests.scoringMilliCPU, requests.scoringMemoryBytes,
         ]
         let strategy: ResourceScoring.Strategy = weights.resources.strategy
         guard strategy == .leastAllocated || strategy == .mostAllocated,
-            weights.resources.resources == Self.usualResources, amounts.allSatisfy((0..<Self.scoredMax).contains)
+            weights.resources.resources == Self.usualResources, amounts.allSatisfy({ $0 < Self.scoredMax })
         else { return false }
         let pass = Pass(
             cpu: Resource(cpu, request: amounts[0], scoringRequest: amounts[2]),
@@ -34,7 +34,7 @@ extension NodeLoads {
     let request: Double
     let scoringRequest: Double
 
-    init(_ columns: NodeLoads.Columns, request: Int64, scoringRequest: Int64) {
+    init(_ columns: NodeLoads.Columns, request: SaturatingInt, scoringRequest: SaturatingInt) {
         unsafe capacity = columns.capacity.base
         unsafe requested = columns.requested.base
         unsafe scoringRequested = columns.scoringRequested.base

@@ -19,9 +19,11 @@ extension NodeTable {
     }
 
     /// Returns what a node has of a resource, and what is in use with the pod. No capacity: the resource doesn't count.
-    private func use(of resource: String, _ node: Int, _ requests: PodRequests) -> (capacity: Int64, used: Int64) {
-        func sum(_ column: Column<Int64>, _ row: Int, _ own: Int64) -> (Int64, Int64) {
-            (allocatable[row * stride + node], column[row * stride + node].addingSaturating(own))
+    private func use(of resource: String, _ node: Int, _ requests: PodRequests) -> (
+        capacity: SaturatingInt, used: SaturatingInt
+    ) {
+        func sum(_ column: AmountColumn, _ row: Int, _ own: SaturatingInt) -> (SaturatingInt, SaturatingInt) {
+            (allocatable[row * stride + node], column[row * stride + node] + own)
         }
         switch resource {
         case "cpu": return sum(scoringRequested, Self.cpuRow, requests.scoringMilliCPU)
@@ -32,7 +34,7 @@ extension NodeTable {
             let own = requests.exact[resource]
             guard own > 0 else { return (0, 0) }
             let (offered, free) = amounts(of: resource, node)
-            return (offered, offered.addingSaturating(free == .min ? .max : -free).addingSaturating(own))
+            return (offered, offered - free + own)
         }
     }
 
@@ -45,13 +47,11 @@ extension NodeTable {
         return 50 + (50 + difference) / 2
     }
 
-    func balance(_ node: Int, _ cpu: Int64, _ memory: Int64) -> Int32 {
-        func fraction(_ row: Int, _ own: Int64) -> Double? {
+    func balance(_ node: Int, _ cpu: SaturatingInt, _ memory: SaturatingInt) -> Int32 {
+        func fraction(_ row: Int, _ own: SaturatingInt) -> Double? {
             let capacity = allocatable[row * stride + node]
             guard capacity > 0 else { return nil }
-            // The sum of the requests of bound pods can wrap around.
-            let used: Int64 = requested[row * stride + node]
-            return used < 0 ? 1 : min(Double(used.addingSaturating(own)) / Double(capacity), 1)
+            return min(Double(requested[row * stride + node] + own) / Double(capacity), 1)
         }
         guard let first = fraction(Self.cpuRow, cpu), let second = fraction(Self.memoryRow, memory) else { return 100 }
         return Int32((1 - abs(first - second) / 2) * 100)

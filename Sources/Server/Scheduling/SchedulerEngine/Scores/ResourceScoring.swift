@@ -39,13 +39,12 @@ public struct ResourceScoring: Hashable, Sendable {
     public init() {}
 
     /// - Parameter used: What is in use of the capacity, with the pod to be placed.
-    func score(_ used: Int64, of capacity: Int64) -> Int64 {
-        func percent(_ part: Int64) -> Int64 {
-            let (scaled, overflow) = part.multipliedReportingOverflow(by: 100)
+    func score(_ used: SaturatingInt, of capacity: SaturatingInt) -> Int64 {
+        func percent(_ part: SaturatingInt) -> Int64 {
+            let scaled: SaturatingInt = part * 100
             // Above 92 PB the last digits are irrelevant.
-            return overflow ? part / (capacity / 100) : scaled / capacity
+            return Int64(scaled == .max ? part / (capacity / 100) : scaled / capacity)
         }
-        let used = max(used, 0)
         switch strategy {
         case .leastAllocated: return used > capacity ? 0 : percent(capacity - used)
         case .mostAllocated: return percent(min(used, capacity))

@@ -25,15 +25,15 @@ public struct ClusterUse: Equatable, Sendable {
 
 /// The GPUs of a cluster, as extended resources or as devices.
 public struct GPUCount: Equatable, Sendable {
-    public var all: Int64 = 0
-    public var ofNodesInUse: Int64 = 0
+    public var all: SaturatingInt = 0
+    public var ofNodesInUse: SaturatingInt = 0
     /// A shared device counts once.
-    public var requested: Int64 = 0
+    public var requested: SaturatingInt = 0
 
-    fileprivate mutating func add(_ count: Int64, requested used: Int64, isNodeInUse: Bool) {
-        all = all.addingSaturating(count)
-        requested = requested.addingSaturating(used)
-        if isNodeInUse { ofNodesInUse = ofNodesInUse.addingSaturating(count) }
+    fileprivate mutating func add(_ count: SaturatingInt, requested used: SaturatingInt, isNodeInUse: Bool) {
+        all += count
+        requested += used
+        if isNodeInUse { ofNodesInUse += count }
     }
 }
 
@@ -126,7 +126,9 @@ extension SchedulerEngine {
             let used: Int = slice.devices.count {
                 allocated.contains(DeviceID(driver: slice.driver, pool: slice.pool, device: $0.name))
             }
-            count.add(Int64(slice.devices.count), requested: Int64(used), isNodeInUse: nodesInUse.contains(node))
+            count.add(
+                SaturatingInt(slice.devices.count), requested: SaturatingInt(used),
+                isNodeInUse: nodesInUse.contains(node))
         }
         return count
     }
@@ -161,9 +163,9 @@ extension PodEntry {
 
 extension NodeTable {
     /// What a pod requests, for the resources that have a row.
-    func rows(of pod: PodEntry) -> [(row: Int, amount: Int64)] {
+    func rows(of pod: PodEntry) -> [(row: Int, amount: SaturatingInt)] {
         let requests: ResourceAmounts = pod.podClass.key.requests.exact
-        var rows: [(row: Int, amount: Int64)] = [
+        var rows: [(row: Int, amount: SaturatingInt)] = [
             (Self.cpuRow, requests.milliCPU), (Self.memoryRow, requests.memoryBytes),
             (Self.ephemeralStorageRow, requests.ephemeralStorageBytes), (Self.podsRow, 1),
         ]

@@ -18,7 +18,7 @@ struct LocalPods {
     struct Sources: Equatable {
         fileprivate var pods: [AnyObject?]
         fileprivate var scoringPodsCount: Int
-        fileprivate var imageBytes: [Int64]
+        fileprivate var imageBytes: [SaturatingInt]
         fileprivate var hostMaxima: [Int32]
 
         static func == (one: Sources, other: Sources) -> Bool {
@@ -117,7 +117,7 @@ struct LocalPods {
         guard let counted = constraint.countedPods(in: key.namespace, nil) else { return own <= constraint.skewMax }
         let counter = counters.counter(counted, table)
         let least = table.nodeCount < constraint.domainsMin ? 0 : counter.leastOnNode(amongNodes: table.nodeCount)
-        let countMax = constraint.skewMax + least - own
+        let countMax: Int32 = Int32(clamping: Int(constraint.skewMax) + Int(least) - Int(own))
         guard countMax >= 0 else { return false }
         limitedPods.append((counter, countMax))
         return true

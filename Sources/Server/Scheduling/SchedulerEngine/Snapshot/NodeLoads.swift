@@ -16,9 +16,9 @@ final class NodeLoads {
     }
 
     /// Below this, a percentage that is computed with floating-point numbers equals the one computed with integers.
-    static let scoredMax: Int64 = 1 << 45
+    static var scoredMax: SaturatingInt { SaturatingInt(Int64(1) << 45) }
     /// Below this, no difference of three amounts overflows.
-    static let comparedMax: Int64 = 1 << 61
+    static var comparedMax: SaturatingInt { SaturatingInt(Int64(1) << 61) }
 
     let cpu: Columns
     let memory: Columns
@@ -54,14 +54,13 @@ final class NodeLoads {
         var isRegular: Bool = true
         for row in 0..<table.rowCount {
             let index: Int = row * table.stride + node
-            let range: Range<Int64> = 0..<Self.comparedMax
-            isRegular = isRegular && range.contains(table.allocatable[index]) && range.contains(table.requested[index])
+            isRegular = isRegular && max(table.allocatable[index], table.requested[index]) < Self.comparedMax
         }
         for (row, columns) in [(NodeTable.cpuRow, cpu), (NodeTable.memoryRow, memory)] {
             let index: Int = row * table.stride + node
-            let capacity: Int64 = table.allocatable[index]
+            let capacity: SaturatingInt = table.allocatable[index]
             let (requested, scoring) = (table.requested[index], table.scoringRequested[index])
-            isRegular = isRegular && capacity > 0 && scoring >= 0 && max(capacity, requested, scoring) < Self.scoredMax
+            isRegular = isRegular && capacity > 0 && max(capacity, requested, scoring) < Self.scoredMax
             columns.capacity[node] = Double(capacity)
             columns.requested[node] = Double(requested)
             columns.scoringRequested[node] = Double(scoring)

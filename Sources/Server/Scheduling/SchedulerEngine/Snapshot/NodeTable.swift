@@ -8,7 +8,7 @@ struct NodeTable: ~Copyable {
         /// Pods bound to the node or with a binding in progress, in no order.
         var pods: [PodEntry] = []
         /// Requests of its pods for resources without a row.
-        fileprivate(set) var requestedWithoutRow: [String: Int64] = [:]
+        fileprivate(set) var requestedWithoutRow: [String: SaturatingInt] = [:]
 
         fileprivate mutating func remove(_ pod: PodEntry) -> Bool {
             guard let index = pods.firstIndex(where: { $0 === pod }) else { return false }
@@ -40,10 +40,12 @@ struct NodeTable: ~Copyable {
     private(set) var resourceNames = ["cpu", "memory", "ephemeral-storage", "pods"]
     private var rowByName: [String: Int] = [:]
     /// Element [row * stride + node].
-    private(set) var allocatable = Column<Int64>(count: 64 * 4)
-    private(set) var requested = Column<Int64>(count: 64 * 4)
+    private(set) var allocatable = AmountColumn(count: 64 * 4)
+    private(set) var requested = AmountColumn(count: 64 * 4)
     /// Rows for cpu and memory only.
-    private(set) var scoringRequested = Column<Int64>(count: 64 * 2)
+    private(set) var scoringRequested = AmountColumn(count: 64 * 2)
+    /// Nodes on which a sum of requests has saturated. No pod can be subtracted from it, so the others are added again.
+    private(set) var saturatedNodes: Set<Int> = []
     private(set) var zoneOfNode = Column<Int32>(count: 64)
     /// Number of pods that can run on this node only.
     private(set) var tiedPods = Column<Int32>(count: 64)
@@ -90,22 +92,18 @@ struct NodeTable: ~Copyable {
     func row(of extended: String) -> Int? { rowByName[extended] }
 
     /// A node's total and free amount of an extended resource.
-    func amounts(of extended: String, _ node: Int) -> (offered: Int64, free: Int64) {
+    func amounts(of extended: String, _ node: Int) -> (offered: SaturatingInt, free: SaturatingInt) {
         if let row = rowByName[extended] {
             return (allocatable[row * stride + node], free(row, node))
         }
         guard let info = nodes[node] else { return (0, 0) }
         let offered = info.description.allocatable[extended]
-        let (free, overflow) = offered.subtractingReportingOverflow(
-            info.requestedWithoutRow[extended] ?? 0)
-        return (offered, overflow ? .min : free)
+        return (offered, offered - (info.requestedWithoutRow[extended] ?? 0))
     }
 
     @inline(__always)
-    func free(_ row: Int, _ node: Int) -> Int64 {
-        let (free, overflow) = allocatable[row * stride + node]
-            .subtractingReportingOverflow(requested[row * stride + node])
-        return overflow ? .min : free
+    func free(_ row: Int, _ node: Int) -> SaturatingInt {
+        allocatable[row * stride + node] - requested[row * stride + node]
     }
 }
 
@@ -145,11 +143,8 @@ extension NodeTable {
         images.remove(info.description.images, from: node)
         nodes[node] = nil
         freeSlots.append(node)
-        for row in 0..<rowCount {
-            allocatable[row * stride + node] = 0
-            requested[row * stride + node] = 0
-        }
-        for row in 0..<2 { scoringRequested[row * stride + node] = 0 }
+        for row in 0..<rowCount { allocatable[row * stride + node] = 0 }
+        clearRequests(on: node)
         (zoneOfNode[node], tiedPods[node]) = (-1, 0)
         descriptionChanges.append(node)
         touch(node, improves: false)
@@ -233,8 +228,8 @@ extension NodeTable {
     }
 
     private mutating func reshape(stride newStride: Int, rows: Int) {
-        func moved(_ old: Column<Int64>, rows oldRows: Int, to newRows: Int) -> Column<Int64> {
-            let new = Column<Int64>(count: newStride * newRows)
+        func moved(_ old: AmountColumn, rows oldRows: Int, to newRows: Int) -> AmountColumn {
+            let new = AmountColumn(count: newStride * newRows)
             for row in 0..<oldRows {
                 for node in 0..<stride { new[row * newStride + node] = old[row * stride + node] }
             }
@@ -264,6 +259,7 @@ extension NodeTable {
     mutating func add(_ pod: PodEntry, to node: Int) {
         nodes[node]?.pods.append(pod)
         list(pod)
+        if pod.isTied { tiedPods[node] += 1 }
         account(pod, on: node, sign: 1)
         touch(node, improves: false)
     }
@@ -271,32 +267,48 @@ extension NodeTable {
     mutating func remove(_ pod: PodEntry, from node: Int) {
         precondition(nodes[node]?.remove(pod) == true, "a pod is taken from a node it is not on")
         unlist(pod)
-        account(pod, on: node, sign: -1)
+        if pod.isTied { tiedPods[node] -= 1 }
+        if saturatedNodes.contains(node) {
+            clearRequests(on: node)
+            for other in nodes[node]?.pods ?? [] { account(other, on: node, sign: 1) }
+        } else {
+            account(pod, on: node, sign: -1)
+        }
         touch(node, improves: true)
     }
 
-    private mutating func account(_ pod: PodEntry, on node: Int, sign: Int64) {
-        func count(_ column: Column<Int64>, _ row: Int, _ amount: Int64) {
-            // Overflow wraps around, and removing the pod reverses it. Users choose the amounts.
-            column[row * stride + node] &+= sign &* amount
+    private mutating func clearRequests(on node: Int) {
+        for row in 0..<rowCount { requested[row * stride + node] = 0 }
+        for row in 0..<2 { scoringRequested[row * stride + node] = 0 }
+        nodes[node]?.requestedWithoutRow = [:]
+        saturatedNodes.remove(node)
+    }
+
+    private mutating func account(_ pod: PodEntry, on node: Int, sign: SaturatingInt) {
+        var largest: SaturatingInt = 0
+        func count(_ column: AmountColumn, _ row: Int, _ amount: SaturatingInt) {
+            let sum: SaturatingInt = column[row * stride + node] + sign * amount
+            column[row * stride + node] = sum
+            largest = max(largest, sum)
         }
         let requests = pod.description.requests
         count(requested, Self.cpuRow, requests.exact.milliCPU)
         count(requested, Self.memoryRow, requests.exact.memoryBytes)
         count(requested, Self.ephemeralStorageRow, requests.exact.ephemeralStorageBytes)
         count(requested, Self.podsRow, 1)
-        if pod.podClass.nodeNames != nil || pod.description.mobility.isPartOfNode { tiedPods[node] += Int32(sign) }
         for resource in requests.exact.extended {
             if let row = rowByName[resource.name] {
                 count(requested, row, resource.amount)
             } else {
-                let before = nodes[node]?.requestedWithoutRow[resource.name] ?? 0
-                let amount = before &+ sign &* resource.amount
-                nodes[node]?.requestedWithoutRow[resource.name] = amount == 0 ? nil : amount
+                let before: SaturatingInt = nodes[node]?.requestedWithoutRow[resource.name] ?? 0
+                let sum: SaturatingInt = before + sign * resource.amount
+                nodes[node]?.requestedWithoutRow[resource.name] = sum == 0 ? nil : sum
+                largest = max(largest, sum)
             }
         }
         count(scoringRequested, Self.cpuRow, requests.scoringMilliCPU)
         count(scoringRequested, Self.memoryRow, requests.scoringMemoryBytes)
+        if largest == .max { saturatedNodes.insert(node) }
     }
 
     private mutating func list(_ pod: PodEntry) {
@@ -383,6 +395,11 @@ extension NodeTable {
 struct ClaimReference: Hashable {
     var namespace: String
     var name: String
+}
+
+extension PodEntry {
+    /// Whether it can run on one node only.
+    fileprivate var isTied: Bool { podClass.nodeNames != nil || description.mobility.isPartOfNode }
 }
 
 extension NodeDescription {

@@ -5,8 +5,7 @@ struct NodeTrial {
     private(set) var removed: [PodEntry] = []
     /// Pods that count although they are not on the node.
     private(set) var added: [PodEntry] = []
-    /// What the changes leave free in addition; may be negative.
-    private(set) var freed = ResourceAmounts()
+    private var freed = ResourceAmounts()
 
     init(_ node: Int) { self.node = node }
 
@@ -36,6 +35,21 @@ struct NodeTrial {
     private mutating func occupy(_ pod: PodEntry) {
         freed.subtract(pod.description.requests.exact)
         freed.pods -= 1
+    }
+
+    /// What the changes leave free in addition to ``NodeTable/free(_:_:)``; may be negative.
+    func freed(in table: borrowing NodeTable) -> ResourceAmounts {
+        guard !isUnchanged, table.saturatedNodes.contains(node) else { return freed }
+        var difference: ResourceAmounts = ResourceAmounts()
+        for pod in table.nodes[node]?.pods ?? [] { difference.add(pod.description.requests.exact) }
+        var remaining: ResourceAmounts = ResourceAmounts()
+        _ = contains(in: table) { pod in
+            remaining.add(pod.requests.exact)
+            return false
+        }
+        difference.subtract(remaining)
+        difference.pods = freed.pods
+        return difference
     }
 
     /// Calls `body` with the pods that count, until it returns true.

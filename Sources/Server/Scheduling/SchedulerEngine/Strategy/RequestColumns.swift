@@ -2,10 +2,10 @@ internal import CSchedulerABI
 
 /// The requests of a pod in the rows of ``NodeTable``.
 struct RequestColumns {
-    let exact: Column<Int64>
-    private let scoring = Column<Int64>(count: 2)
+    let exact: AmountColumn
+    private let scoring = AmountColumn(count: 2)
 
-    init(rows: Int) { exact = Column(count: rows) }
+    init(rows: Int) { exact = AmountColumn(count: rows) }
 
     /// Returns what a strategy can know about a class before the nodes are filtered. Valid until the next call.
     func describe(_ pod: PodClass, _ table: borrowing NodeTable) -> martlet_pod {
@@ -26,7 +26,7 @@ struct RequestColumns {
 
 extension NodeTable {
     /// Calls `body` with the row and the amount of each request of a pod that has a row.
-    func forEachRow(of requests: ResourceAmounts, _ body: (_ row: Int, _ amount: Int64) -> Void) {
+    func forEachRow(of requests: ResourceAmounts, _ body: (_ row: Int, _ amount: SaturatingInt) -> Void) {
         body(Self.cpuRow, requests.milliCPU)
         body(Self.memoryRow, requests.memoryBytes)
         body(Self.ephemeralStorageRow, requests.ephemeralStorageBytes)

@@ -1,14 +1,14 @@
 /// The usage of the nodes, for a strategy. Valid for one ``ClusterUsage`` and one shape of the table.
 final class UsageInput {
     /// Element [row * stride + node], for cpu and memory.
-    let used: Column<Int64>
-    private let expected: Column<Int64> = Column(count: 2)
+    let used: AmountColumn
+    private let expected: AmountColumn = AmountColumn(count: 2)
     private let estimates: UsageEstimates
     private let shape: Int
     private var position: UInt64?
 
     init(_ usage: ClusterUsage, _ table: borrowing NodeTable) {
-        used = Column(count: 2 * table.stride)
+        used = AmountColumn(count: 2 * table.stride)
         estimates = UsageEstimates(usage, table)
         shape = table.shape
     }
@@ -31,12 +31,14 @@ final class UsageInput {
     }
 
     /// Valid until the next call.
-    func expectedUsage(of podClass: PodClass) -> Column<Int64> {
+    func expectedUsage(of podClass: PodClass) -> AmountColumn {
         let amounts: UsedAmounts = estimates.expected(of: podClass)
         for row in 0..<2 { expected[row] = Self.whole(amounts[row]) }
         return expected
     }
 
     /// Strategies can add a few of these without an overflow.
-    private static func whole(_ amount: Double) -> Int64 { Int64(min(max(amount, 0), 0x1p60).rounded()) }
+    private static func whole(_ amount: Double) -> SaturatingInt {
+        SaturatingInt(min(max(amount, 0), 0x1p60).rounded())
+    }
 }

@@ -56,7 +56,7 @@ struct TrialScenario {
     // MARK: GPUs
 
     /// Cores, GiB of memory, number of GPUs, and the percentage of each that a shared pod requests.
-    private typealias Shape = (cores: Int64, memory: Int64, gpus: Int, percent: Int64)
+    private typealias Shape = (cores: SaturatingInt, memory: SaturatingInt, gpus: Int, percent: Int64)
 
     private static let shapes: [Shape] = [
         (2, 8, 1, 20), (4, 16, 1, 30), (4, 16, 1, 50), (6, 16, 1, 50), (8, 32, 1, 70), (8, 32, 1, 80), (8, 32, 1, 100),
@@ -64,7 +64,7 @@ struct TrialScenario {
     ]
 
     private mutating func addGPUNode(_ number: Int, isShared: Bool) {
-        let (cores, gpus): (Int64, Int) = [(96, 8), (64, 2), (96, 8), (48, 4), (32, 0)][number % 5]
+        let (cores, gpus): (SaturatingInt, Int) = [(96, 8), (64, 2), (96, 8), (48, 4), (32, 0)][number % 5]
         var node = Self.node(number)
         node.taints = []
         node.allocatable = ResourceAmounts(milliCPU: cores * 1000, memoryBytes: cores << 32, pods: 110)
@@ -80,7 +80,7 @@ struct TrialScenario {
                 ResourceSliceDescription(
                     driver: Self.driver, pool: node.name, nodes: .named(node.name), devices: devices))
         } else if gpus > 0 {
-            node.allocatable[Self.gpu] = Int64(gpus)
+            node.allocatable[Self.gpu] = SaturatingInt(gpus)
         }
         nodes.append(node)
     }
@@ -89,7 +89,7 @@ struct TrialScenario {
         // Whole GPUs run out after fewer pods, so pods without one are larger, and compete for cores in both cases.
         let cores = shape.gpus == 0 && !isShared ? 2 * shape.cores + 8 : shape.cores
         var amounts = ResourceAmounts(milliCPU: cores * 1000, memoryBytes: shape.memory << 30)
-        if shape.gpus > 0, !isShared { amounts[gpu] = Int64(shape.gpus) }
+        if shape.gpus > 0, !isShared { amounts[gpu] = SaturatingInt(shape.gpus) }
         let name = PodName("default", "task-\(number)")
         let requests = PodRequests(containers: [ContainerRequests(amounts)])
         var arrival = Arrival(
@@ -129,7 +129,7 @@ struct TrialScenario {
     // MARK: Services
 
     static func node(_ number: Int) -> NodeDescription {
-        let size = Int64([4, 8, 16][number % 3])
+        let size = SaturatingInt([4, 8, 16][number % 3])
         return NodeDescription(
             name: "node-\(number)",
             labels: [
@@ -149,7 +149,7 @@ struct TrialScenario {
             ]
         }
         let amounts = ResourceAmounts(
-            milliCPU: Int64(service % 8) * 100, memoryBytes: Int64(service % 6) << 27)
+            milliCPU: SaturatingInt(service % 8) * 100, memoryBytes: SaturatingInt(service % 6) << 27)
         return PodDescription(
             name: PodName("default", "service-\(service)-\(number)"), uid: "\(number)",
             labels: ["app": "\(service)", "app.kubernetes.io/part-of": "\(service / 10)"],

@@ -47,7 +47,7 @@ struct Anchors {
 
     private func isYoung(_ createdAtSeconds: Int64) -> Bool {
         let age: Int64 = limits.options.ageSecondsMin
-        return age > 0 && createdAtSeconds.addingSaturating(age) > facts.nowSeconds
+        return age > 0 && SaturatingInt(createdAtSeconds) + SaturatingInt(age) > facts.nowSeconds
     }
 
     private func isInScope(_ pod: PodDescription) -> Bool {

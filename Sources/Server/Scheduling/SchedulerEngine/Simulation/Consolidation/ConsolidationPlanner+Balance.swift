@@ -174,7 +174,7 @@ extension ConsolidationPlanner {
     /// A surge marks its replacement. After an eviction, any young pod may be one.
     private func rest(of entry: PodEntry) -> KeptNode.Cause? {
         let pod: PodDescription = entry.description
-        guard pod.createdAtSeconds.addingSaturating(Self.restSeconds) > facts.nowSeconds else { return nil }
+        guard pod.createdAtSeconds > facts.nowSeconds - Self.restSeconds else { return nil }
         if pod.replaces != nil { return .init(.minAge, pod: pod.name, "was moved less than an hour ago") }
         return facts.surges(pod) ? nil : .init(.minAge, pod: pod.name, "cannot surge, and is less than an hour old")
     }

@@ -123,7 +123,7 @@ extension ConsolidationPlanner {
 
     /// A pod from a node without GPUs strands none. Without prices, it keeps no node with only idle GPUs in use either.
     private func keepGPUsUsable(_ pod: PodEntry, from origin: Int, _ found: inout Candidates) {
-        func hasGPUs(_ node: Int, in amounts: Column<Int64>) -> Bool {
+        func hasGPUs(_ node: Int, in amounts: AmountColumn) -> Bool {
             gpuRows.contains { amounts[$0 * engine.table.stride + node] > 0 }
         }
         guard !gpuRows.isEmpty, !hasGPUs(origin, in: engine.table.allocatable) else { return }

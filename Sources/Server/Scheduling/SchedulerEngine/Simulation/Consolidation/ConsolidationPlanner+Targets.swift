@@ -97,7 +97,7 @@ extension NodeTable {
         var sum: Double = 0
         var row: Int = 0
         while row < rowCount {
-            let offered: Int64 = allocatable[row * stride + node]
+            let offered: SaturatingInt = allocatable[row * stride + node]
             if offered > 0 { sum += Double(free(row, node)) / Double(offered) }
             row = row == Self.memoryRow ? Self.podsRow + 1 : row + 1
         }

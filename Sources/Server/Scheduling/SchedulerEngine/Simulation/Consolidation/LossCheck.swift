@@ -82,9 +82,9 @@ extension ConsolidationPlanner {
     /// Adds up requests, which is much faster than moving the pods in the engine.
     private func withoutRoom(_ pods: [PodEntry], on nodes: [Int]) -> [PodEntry] {
         let stride: Int = engine.table.stride
-        var taken: [Int64] = Array(repeating: 0, count: engine.table.rowCount * stride)
+        var taken: [SaturatingInt] = Array(repeating: 0, count: engine.table.rowCount * stride)
         return pods.filter { pod in
-            let requests: [(row: Int, amount: Int64)] = engine.table.rows(of: pod).filter { $0.amount > 0 }
+            let requests: [(row: Int, amount: SaturatingInt)] = engine.table.rows(of: pod).filter { $0.amount > 0 }
             let target: Int? = nodes.first { node in
                 guard
                     requests.allSatisfy({ $0.amount <= engine.table.free($0.row, node) - taken[$0.row * stride + node] }
