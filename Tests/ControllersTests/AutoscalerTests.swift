@@ -103,6 +103,31 @@ struct AutoscalerTests {
             }, api)
         #expect(external == "7000")
     }
+
+    @Test(
+        "sums external values as Kubernetes does",
+        arguments: [
+            (["-3"], true, "\(Int64.max)"), (["-3", "4"], true, "\(Int64.max)"), (["4", "-3"], true, "1000"),
+            (["-3"], false, "-3000"), (["5E", "5E", "-5E"], false, "\(Int64.max)"),
+            (["-5E", "-5E"], false, "\(Int64.min)"),
+        ] as [([String], Bool, String)])
+    func externalSum(values: [String], isAverage: Bool, expected: String) async {
+        let api = FakeAPI(time: ManualTime())
+        let items: String = values.map { #"{"value":"\#($0)"}"# }.joined(separator: ",")
+        api.serve(#"{"items":[\#(items)]}"#, at: "/apis/external.metrics.k8s.io/v1beta1/namespaces/a/queue")
+        var source = AutoscalingV2.ExternalMetricSource()
+        source.metric.name = "queue"
+        if isAverage { source.target.averageValue = Quantity(1) } else { source.target.value = Quantity(1) }
+        #expect(await read({ $0.external = source }, api) == expected)
+    }
+
+    @Test("saturates the sum of a pod's requests")
+    func hugeRequests() throws {
+        var container = CoreV1.Container()
+        container.resources.requests = ["memory": try Quantity(parsing: "17179869184Mi")]
+        let pod = CoreV1.Pod { $0.spec.containers = [container, container] }
+        #expect(try pod.request(of: "memory", container: nil) == .max)
+    }
 }
 
 @Suite("The usage that an autoscaler compares")
@@ -161,7 +186,7 @@ private struct AutoscalerWorld {
     /// What each pod uses of its request of 100m.
     private var usage = "10m"
     /// The value of an external metric.
-    private var total: Int64?
+    private var total: SaturatingInt?
     private var rivals: [ObjectKey] = []
     private var history = ScalingHistory()
     private var settings = AutoscalerSettings()
@@ -177,7 +202,7 @@ private struct AutoscalerWorld {
             if let seconds = line.int("default-window") { settings.downscaleWindow = .seconds(seconds) }
             if let percent = line.int("default-tolerance") { settings.tolerance = Double(percent) / 100 }
         case "use": usage = line.name
-        case "total": total = Int64(line.name)
+        case "total": total = Int64(line.name).map { SaturatingInt($0) }
         case "rival": rivals = [ObjectKey(namespace: "", name: line.name)]
         case "pending": pendingPods = Int(line.name) ?? 0
         case "wait": now = now + .seconds(Int(line.name) ?? 0)
@@ -262,7 +287,7 @@ private struct AutoscalerWorld {
     private var reading: MetricsReader.Reading {
         if let total { return .success(.total(total * 1000)) }
         if autoscaler.spec.metrics.first?.resource == nil { return .failure(MetricError("nobody measures it")) }
-        let used = Int64((try? Quantity(parsing: usage))?.milliunits ?? 0)
+        let used = (try? Quantity(parsing: usage))?.milliunits ?? 0
         return .success(.pods(Dictionary(uniqueKeysWithValues: (0..<replicas).map { ("p\($0)", used) })))
     }
 

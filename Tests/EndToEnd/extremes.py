@@ -1,4 +1,4 @@
-"""Objects in which one number is as large or as small as its type allows. The OpenAPI schema names the numbers."""
+"""Objects in which numbers are as large or as small as their types allow. The OpenAPI schema names the numbers."""
 
 import copy
 import json
@@ -90,14 +90,18 @@ def version_path(base):
     return "/".join(parts[: 3 if parts[1] == "api" else 4])
 
 
-def variants(plane, base):
-    """Yields a field and an object for each extreme value of each number of a kind. The first is the base."""
+def changes(plane, base):
+    """Yields a field, the way to it and a value for each extreme value of each number of a kind."""
     schemas = schemas_of(plane, version_path(base))
-    tree = {key: value for key, value in base.items() if key not in SETTINGS}
-    yield None, tree
-    for steps, values in numbers(schemas, find(schemas, base["kind"]), tree):
+    for steps, values in numbers(schemas, find(schemas, base["kind"]), changed(base, [])):
         field = ".".join(EACH if isinstance(key, int) else key for key, _ in steps)
         for value in values if re.search(base.get("only", ""), field) else []:
-            variant = json.loads(json.dumps(tree))
-            assign(variant, steps, value)
-            yield field, variant
+            yield field, steps, value
+
+
+def changed(base, chosen):
+    """The object of a base with some of its `changes`."""
+    tree = json.loads(json.dumps({key: value for key, value in base.items() if key not in SETTINGS}))
+    for _, steps, value in chosen:
+        assign(tree, steps, value)
+    return tree

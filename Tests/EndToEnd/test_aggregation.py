@@ -32,6 +32,12 @@ class Extension(http.server.BaseHTTPRequestHandler):
                        "token": self.headers["authorization"]})
         elif path == "/apis/custom.metrics.k8s.io/v1beta1":
             self.json({"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": "custom.metrics.k8s.io/v1beta1", "resources": []})
+        elif path == "/apis/external.metrics.k8s.io/v1beta1":
+            self.json({"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": "external.metrics.k8s.io/v1beta1", "resources": []})
+        elif path.startswith("/apis/external.metrics.k8s.io/v1beta1/namespaces/"):
+            # The metric's name lists its values.
+            self.json({"kind": "ExternalMetricValueList", "apiVersion": "external.metrics.k8s.io/v1beta1", "metadata": {},
+                       "items": [{"value": value} for value in path.rsplit("/", 1)[1].split("_")]})
         elif path.endswith("/pods/*/hits"):
             pods = self.server.pods()
             self.json({"kind": "MetricValueList", "apiVersion": "custom.metrics.k8s.io/v1beta1", "metadata": {}, "items": [
@@ -144,3 +150,18 @@ def test_an_autoscaler_follows_custom_metrics(kubectl, namespace, extension, reg
         "metrics": [{"type": "Pods", "pods": {"metric": {"name": "hits"}, "target": {"type": "AverageValue", "averageValue": "10"}}}]}}
     kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(autoscaler))
     eventually(lambda: kubectl.json("-n", namespace, "get", "deployment", "web")["spec"]["replicas"] == 3)
+
+
+def test_an_autoscaler_follows_extreme_external_metrics(kubectl, namespace, register):
+    register("external.metrics.k8s.io", "v1beta1")
+    average, total = {"type": "AverageValue", "averageValue": "1m"}, {"type": "Value", "value": "1m"}
+    cases = {"a": ("-1", average, 4), "b": ("5E_5E", average, 4), "c": ("1e100", total, 4), "d": ("-5E_-5E", total, 1)}
+    for name, (values, target, replicas) in cases.items():
+        kubectl("-n", namespace, "create", "deployment", name, "--image=example.com/web", "--replicas=2")
+        kubectl("-n", namespace, "rollout", "status", f"deployment/{name}", KUBECTL_TIMEOUT)
+        autoscaler = {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": name}, "spec": {
+            "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": name}, "maxReplicas": 4,
+            "behavior": {"scaleDown": {"stabilizationWindowSeconds": 0}},
+            "metrics": [{"type": "External", "external": {"metric": {"name": values}, "target": target}}]}}
+        kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(autoscaler))
+        eventually(lambda: kubectl.json("-n", namespace, "get", "deployment", name)["spec"]["replicas"] == replicas)

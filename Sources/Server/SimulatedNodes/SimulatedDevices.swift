@@ -87,8 +87,9 @@ struct SimulatedDevices: Sendable {
             }
         ]
         (slice.spec.driver, slice.spec.nodeName) = (driver, name)
+        let generation: SaturatingInt = SaturatingInt(old?.spec.pool.generation ?? 0) + 1
         slice.spec.pool = ResourceV1.ResourcePool {
-            ($0.name, $0.generation, $0.resourceSliceCount) = (name, (old?.spec.pool.generation ?? 0) + 1, 1)
+            ($0.name, $0.generation, $0.resourceSliceCount) = (name, Int(generation), 1)
         }
         slice.spec.devices = (0..<count).map { index in
             ResourceV1.Device {

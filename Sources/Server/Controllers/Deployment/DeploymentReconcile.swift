@@ -296,7 +296,7 @@ extension AppsV1.ReplicaSet {
         let before = maxReplicas.flatMap { $0 == 0 ? nil : $0 } ?? deployment.status.replicas
         guard before > 0 else { return 0 }
         let after = deployment.wanted + deployment.maxSurge
-        return Int((Double(size * after) / Double(before)).rounded()) - size
+        return Int(replicas: (Double(size) * Double(after) / Double(before)).rounded()) - size
     }
 }
 

@@ -18,7 +18,7 @@ struct ZoneShares: Hashable, Sendable {
             let labels = node.metadata.labels
             if Self.controlPlaneLabels.contains(where: { labels[$0] != nil }) { continue }
             guard node.isReady else { continue }
-            let cpu = Int64(node.status.allocatable["cpu"]?.milliunits ?? 0)
+            let cpu: SaturatingInt = node.status.allocatable["cpu"]?.milliunits ?? 0
             guard let zone = node.zone, cpu > 0 else {
                 shares = nil
                 return

@@ -64,7 +64,7 @@ extension ObservedAutoscaler {
         let target: UsageComparison.Target
         let (name, measure): (String, String)
         if let average = wanted.averageValue {
-            target = .average(Int64(average.milliunits))
+            target = .average(average.milliunits)
             (name, measure) = ("\(resource) resource", "usage")
         } else if let utilization = wanted.averageUtilization {
             target = .utilization(utilization)
@@ -99,7 +99,7 @@ extension ObservedAutoscaler {
     private func propose(
         _ source: AutoscalingV2.PodsMetricSource, _ values: MetricValues
     ) throws(MetricError) -> MetricProposal {
-        let target = Int64(source.target.averageValue?.milliunits ?? 0)
+        let target: SaturatingInt = source.target.averageValue?.milliunits ?? 0
         let result = try compare("", nil, .average(target), values)
         return MetricProposal(
             replicas: result.replicas, name: "pods metric \(source.metric.name)",
@@ -171,7 +171,7 @@ extension ObservedAutoscaler {
         guard let wanted = isAverage ? target.averageValue : target.value else { throw MetricError(problem) }
         guard case .total(let value) = try reading.get() else { throw MetricError(problem) }
         let comparison = TotalComparison(
-            value: value, target: Int64(wanted.milliunits), isAverage: isAverage, current: current,
+            value: value, target: wanted.milliunits, isAverage: isAverage, current: current,
             statusReplicas: scale.status.replicas, pods: pods, tolerance: tolerance)
         return try comparison.result()
     }

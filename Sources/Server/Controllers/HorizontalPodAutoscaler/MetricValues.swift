@@ -4,9 +4,9 @@ import Wire
 /// What a metrics API says about one metric of an autoscaler, in thousandths.
 enum MetricValues: Hashable, Sendable {
     /// By the names of pods. For the usage of resources also when each measurement began.
-    case pods([String: Int64], since: [String: Timestamp] = [:])
+    case pods([String: SaturatingInt], since: [String: Timestamp] = [:])
     /// That of an object, or the sum of an external metric's values.
-    case total(Int64)
+    case total(SaturatingInt)
 }
 
 // The responses of metrics APIs. They are JSON: servers other than this one define their kinds.
@@ -15,7 +15,7 @@ extension MetricValues {
     ///
     /// - Parameter container: Nil for all containers of a pod. A pod is left out if one of them has no value.
     static func usage(of resource: String, container: String?, in list: Value) -> MetricValues {
-        var values: [String: Int64] = [:]
+        var values: [String: SaturatingInt] = [:]
         var since: [String: Timestamp] = [:]
         for pod in list.items("items") {
             let all = pod.items("containers")
@@ -23,7 +23,7 @@ extension MetricValues {
             let usage = wanted.compactMap { $0.field("usage").field(resource).milliunits }
             guard !usage.isEmpty, usage.count == wanted.count else { continue }
             let name = pod.field("metadata").text("name") ?? ""
-            values[name] = usage.reduce(0, Self.sum)
+            values[name] = usage.reduce(0, +)
             since[name] = pod.beginOfMeasurement
         }
         return .pods(values, since: since)
@@ -31,7 +31,7 @@ extension MetricValues {
 
     /// The values of a MetricValueList of custom.metrics.k8s.io, by the objects that they describe.
     static func described(in list: Value) -> MetricValues {
-        var values: [String: Int64] = [:]
+        var values: [String: SaturatingInt] = [:]
         for item in list.items("items") {
             values[item.field("describedObject").text("name") ?? ""] = item.field("value").milliunits
         }
@@ -39,21 +39,23 @@ extension MetricValues {
     }
 
     /// The sum of an ExternalMetricValueList of external.metrics.k8s.io.
-    static func external(in list: Value) -> MetricValues {
-        .total(list.items("items").compactMap { $0.field("value").milliunits }.reduce(0, sum))
-    }
-
-    /// Saturates.
-    private static func sum(_ a: Int64, _ b: Int64) -> Int64 {
-        let (sum, overflows) = a.addingReportingOverflow(b)
-        return overflows ? .max : sum
+    ///
+    /// - Parameter isAverage: Whether the target is an average. As in Kubernetes, a sum that becomes negative then counts
+    ///   as an overflow.
+    static func external(in list: Value, isAverage: Bool) -> MetricValues {
+        var sum: SaturatingInt = 0
+        for item in list.items("items") {
+            sum += item.field("value").milliunits ?? 0
+            if sum == .max || isAverage && sum < 0 { return .total(.max) }
+        }
+        return .total(sum)
     }
 }
 
 extension Value {
     /// A quantity in thousandths; nil if it is none.
-    fileprivate var milliunits: Int64? {
-        do throws(QuantityError) { return try Int64(Quantity(parsing: asString ?? "").milliunits) } catch { return nil }
+    fileprivate var milliunits: SaturatingInt? {
+        do throws(QuantityError) { return try Quantity(parsing: asString ?? "").milliunits } catch { return nil }
     }
 
     /// The time of a PodMetrics minus its window; nil if one of them is missing or invalid.

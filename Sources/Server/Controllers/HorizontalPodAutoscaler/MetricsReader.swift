@@ -22,7 +22,7 @@ struct MetricsReader: Sendable {
             }
             if let source = metric.pods { return .success(try await pods(source.metric)) }
             if let source = metric.object { return .success(try await object(source)) }
-            if let source = metric.external { return .success(try await external(source.metric)) }
+            if let source = metric.external { return .success(try await external(source)) }
             throw MetricError("unknown metric source type \"\(metric.type)\"")
         } catch {
             return .failure(error)
@@ -73,11 +73,13 @@ struct MetricsReader: Sendable {
         }
     }
 
-    private func external(_ metric: AutoscalingV2.MetricIdentifier) async throws(MetricError) -> MetricValues {
+    private func external(_ source: AutoscalingV2.ExternalMetricSource) async throws(MetricError) -> MetricValues {
+        let metric: AutoscalingV2.MetricIdentifier = source.metric
         let path = "/apis/external.metrics.k8s.io/v1beta1/namespaces/\(namespace)/\(metric.name)"
         do throws(MetricError) {
             let query = [("labelSelector", try metric.selectorText)]
-            return .external(in: try await list(path, query, of: "external"))
+            let values: Value = try await list(path, query, of: "external")
+            return .external(in: values, isAverage: source.target.averageValue != nil)
         } catch {
             throw MetricError(
                 "unable to get external metric \(namespace)/\(metric.name)/\(metric.goSelector): \(error)")

@@ -18,12 +18,12 @@ struct MetricError: Error, Hashable, CustomStringConvertible {
 
 extension CoreV1.Pod {
     /// Resource request of the pod, or of one of its containers, in thousandths.
-    func request(of resource: String, container: String?) throws(MetricError) -> Int64 {
+    func request(of resource: String, container: String?) throws(MetricError) -> SaturatingInt {
         if container == nil, spec.resources?.requests.keys.contains(where: PodAmounts.isOfPods) == true {
             guard let request = PodAmounts(wantedBy: spec).requests[resource] else {
                 throw MetricError("missing pod-level request for \(resource) in Pod \(metadata.name)")
             }
-            return Int64(request.milliunits)
+            return request.milliunits
         }
         var sum: SaturatingInt = 0
         let counted = lastingContainers.filter { container == nil || $0.name == container }
@@ -37,7 +37,7 @@ extension CoreV1.Pod {
             }
             sum += request.milliunits
         }
-        return Int64(sum)
+        return sum
     }
 
     /// Containers that run for the whole lifetime of the pod.

@@ -149,14 +149,14 @@ struct ScalingLimits: Sendable {
     private func upLimit(_ rules: AutoscalingV2.HPAScalingRules?, _ history: ScalingHistory) -> Int {
         proposals(rules, history) { start, policy in
             guard policy.type == "Percent" else { return start + policy.value }
-            return Int((Double(start) * (1 + Double(policy.value) / 100)).rounded(.up))
+            return Int(replicas: (Double(start) * (1 + Double(policy.value) / 100)).rounded(.up))
         }.map { rules?.selectPolicy == "Min" ? $0.min() ?? current : $0.max() ?? current } ?? current
     }
 
     private func downLimit(_ rules: AutoscalingV2.HPAScalingRules?, _ history: ScalingHistory) -> Int {
         proposals(rules, history) { start, policy in
             guard policy.type == "Percent" else { return start - policy.value }
-            return Int(Double(start) * (1 - Double(policy.value) / 100))
+            return Int(replicas: Double(start) * (1 - Double(policy.value) / 100))
         }.map { rules?.selectPolicy == "Min" ? $0.max() ?? current : $0.min() ?? current } ?? current
     }
 

@@ -9,8 +9,8 @@ struct TotalComparison: Sendable {
     }
 
     /// In thousandths, as the target.
-    let value: Int64
-    let target: Int64
+    let value: SaturatingInt
+    let target: SaturatingInt
     /// Whether the target is the value for each replica.
     let isAverage: Bool
     /// Replicas that the scale target wants.
@@ -29,10 +29,11 @@ struct TotalComparison: Sendable {
         }
         let count = max(1, statusReplicas)
         let isClose = tolerance.contains(Double(value) / (wanted * Double(count)))
-        let average = (Double(value) / Double(count)).rounded(.up)
+        // The average of a saturated value is unknown.
+        let average: SaturatingInt = value == .max ? .max : SaturatingInt((Double(value) / Double(count)).rounded(.up))
         return Result(
             replicas: isClose ? statusReplicas : Self.whole(Double(value) / wanted),
-            status: AutoscalingV2.MetricValueStatus { $0.averageValue = Quantity(milli: Int(clamping: average)) })
+            status: AutoscalingV2.MetricValueStatus { $0.averageValue = Quantity(milli: Int(average)) })
     }
 
     /// The replicas of which the ready ones have to change by `ratio`.
@@ -49,9 +50,5 @@ struct TotalComparison: Sendable {
         return Self.whole(ratio * Double(ready))
     }
 
-    private static func whole(_ number: Double) -> Int { Int(min(Double(Int32.max), number.rounded(.up))) }
-}
-
-extension Int {
-    fileprivate init(clamping number: Double) { self = number >= Double(Int.max) ? .max : Int(number) }
+    private static func whole(_ number: Double) -> Int { Int(replicas: number.rounded(.up)) }
 }

@@ -7,7 +7,7 @@ struct UsageComparison: Sendable {
         /// Percentage of the pods' requests.
         case utilization(Int)
         /// Thousandths for each pod.
-        case average(Int64)
+        case average(SaturatingInt)
     }
 
     struct Result: Hashable, Sendable {
@@ -15,7 +15,7 @@ struct UsageComparison: Sendable {
         /// Percentage of the requests, if the target is a utilization.
         var utilization: Int?
         /// Thousandths for each pod.
-        var average: Int64
+        var average: SaturatingInt
     }
 
     /// Empty for a metric that is no resource.
@@ -26,7 +26,7 @@ struct UsageComparison: Sendable {
     /// The pods that the scale target selects.
     let pods: [CoreV1.Pod]
     /// The usage of pods by their names, in thousandths.
-    let usages: [String: Int64]
+    let usages: [String: SaturatingInt]
     /// When the measurement of each pod began.
     var since: [String: Timestamp] = [:]
     let tolerance: Tolerance
@@ -40,7 +40,7 @@ struct UsageComparison: Sendable {
         if measured.isEmpty {
             throw MetricError("did not receive metrics for targeted pods (pods might be unready)")
         }
-        var requests: [String: Int64] = [:]
+        var requests: [String: SaturatingInt] = [:]
         if case .utilization = target {
             for pod in pods {
                 requests[pod.metadata.name] = try pod.request(of: resource, container: container)
@@ -68,7 +68,7 @@ struct UsageComparison: Sendable {
 
     /// Names of the measured pods, of those that are not ready, and of those without usage data.
     private func group(
-        _ usages: [String: Int64]
+        _ usages: [String: SaturatingInt]
     ) -> (ready: Set<String>, unready: Set<String>, missing: Set<String>) {
         var ready: Set<String> = []
         var unready: Set<String> = []
@@ -99,17 +99,17 @@ struct UsageComparison: Sendable {
         return condition.status == "False" && changed - start < settings.initialReadinessDelay
     }
 
-    private typealias Ratio = (ratio: Double, utilization: Int?, average: Int64)
+    private typealias Ratio = (ratio: Double, utilization: Int?, average: SaturatingInt)
 
     private func ratio(
-        _ usages: [String: Int64], _ requests: [String: Int64]
+        _ usages: [String: SaturatingInt], _ requests: [String: SaturatingInt]
     ) throws(MetricError) -> Ratio {
-        let used = usages.values.reduce(Int128(0)) { $0 + Int128($1) }
-        let average = Int64(clamping: used / Int128(max(1, usages.count)))
+        let used = usages.values.reduce(Int128(0)) { $0 + Int128($1.value) }
+        let average = SaturatingInt(used / Int128(max(1, usages.count)))
         switch target {
         case .average(let wanted): return (Double(average) / Double(max(1, wanted)), nil, average)
         case .utilization(let wanted):
-            let requested = usages.keys.reduce(Int128(0)) { $0 + Int128(requests[$1] ?? 0) }
+            let requested = usages.keys.reduce(Int128(0)) { $0 + Int128(requests[$1]?.value ?? 0) }
             if requested == 0 { throw MetricError("no metrics returned matched known pods") }
             let percent = Int(Int32(clamping: used * 100 / requested))
             return (Double(percent) / Double(max(1, wanted)), percent, average)
@@ -118,9 +118,9 @@ struct UsageComparison: Sendable {
 
     /// Adds conservative estimates for pods without usage data, which reduce scaling in either direction.
     private func assume(
-        _ measured: [String: Int64], _ requests: [String: Int64], _ ratio: Double,
+        _ measured: [String: SaturatingInt], _ requests: [String: SaturatingInt], _ ratio: Double,
         _ missing: Set<String>, _ unready: Set<String>
-    ) -> [String: Int64] {
+    ) -> [String: SaturatingInt] {
         var usages = measured
         for name in missing {
             if ratio > 1 {
@@ -129,8 +129,8 @@ struct UsageComparison: Sendable {
                 switch target {
                 case .average(let wanted): usages[name] = wanted
                 case .utilization(let wanted):
-                    let usage = Int128(requests[name] ?? 0) * Int128(max(100, wanted)) / 100
-                    usages[name] = Int64(clamping: usage)
+                    let usage = Int128(requests[name]?.value ?? 0) * Int128(max(100, wanted)) / 100
+                    usages[name] = SaturatingInt(usage)
                 }
             }
         }
@@ -139,6 +139,6 @@ struct UsageComparison: Sendable {
     }
 
     private static func replicas(_ ratio: Double, of count: Int) -> Int {
-        Int(min(Double(Int32.max), (ratio * Double(count)).rounded(.up)))
+        Int(replicas: (ratio * Double(count)).rounded(.up))
     }
 }

@@ -112,7 +112,7 @@ package struct KubeletMetrics: Equatable, Sendable {
         }
 
         /// Limited to 64 bits.
-        func scaled(by factor: Double) -> Int64 { Int64(exactly: (value * factor).rounded()) ?? .max }
+        func scaled(by factor: Double) -> Int64 { Int64(SaturatingInt((value * factor).rounded())) }
 
         /// Reads up to the closing brace; nil without one.
         private static func labels(_ rest: inout ArraySlice<UInt8>) -> [String: String]? {
