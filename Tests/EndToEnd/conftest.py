@@ -11,6 +11,7 @@ import pytest
 import evidence
 import order
 import scratch
+import seeds
 import skips
 from etcd import Etcd
 from kubectl import KUBECTLS, Kubectl
@@ -26,6 +27,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "debug: runs only on a debug build, for its fault injection or self-checks")
     config.pluginmanager.register(order)
     config.pluginmanager.register(scratch)
+    config.pluginmanager.register(seeds)
     config.pluginmanager.register(skips)
     # The backtrace of a crash takes so long in a debug build that it looks like a hang.
     os.environ["SWIFT_BACKTRACE"] = "enable=no"
