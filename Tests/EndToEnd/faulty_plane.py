@@ -1,6 +1,5 @@
 """A cluster of `martlet dev` that gives some clients API faults."""
 
-import os
 import pathlib
 import subprocess
 
@@ -41,9 +40,3 @@ class FaultyPlane(ControlPlane):
     def faults(self) -> list[str]:
         lines = (self.folder / "stderr.txt").read_text().splitlines()
         return [line.split(" fault: ", 1)[1] for line in lines if " fault: " in line]
-
-
-def seeds(count: int) -> range:
-    """MARTLET_FAULT_SEEDS=100-120 tries others."""
-    first, _, last = os.environ.get("MARTLET_FAULT_SEEDS", f"1-{count}").partition("-")
-    return range(int(first), int(last or first) + 1)

@@ -1,14 +1,13 @@
 """REST is the judge of the bulk service.
 
 Three servers get the same operations: over REST, in bulk, and in atomic batches. Their outcomes, objects and audit
-events may differ only as docs/reference/bulk.md says. BULK_SEEDS=100-199 tries more seeds.
+events may differ only as docs/reference/bulk.md says.
 """
 
 import base64
 import http.client
 import http.server
 import json
-import os
 import random
 import re
 import ssl
@@ -22,11 +21,11 @@ from bulk_operations import CLUSTER_SCOPED, KINDS, SENDERS, SUBRESOURCES
 from bulk_service import bulk as bulk
 from bulk_service import credentials, grpc
 from plane import API_ONLY, TOKENS, UNVERIFIED, ControlPlane, make_key_and_certificate
+from seeds import seeds
 from waiting import PATIENCE_SECONDS, eventually
 
 pytestmark = pytest.mark.self_checks
 
-FIRST, LAST = map(int, os.environ.get("BULK_SEEDS", "1-3").split("-"))
 STEPS = 60
 AGENT = "judge/1"
 PATCH_TYPES = {
@@ -354,7 +353,7 @@ def compare_read(rest, plain, step, resource, name):
     ]
 
 
-@pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
+@pytest.mark.parametrize("seed", seeds([1, 2, 3]))
 def test_operations_have_the_same_effects(servers, seed):
     rest, plain, atomic = servers
     chance, namespace = random.Random(seed), f"seed-{seed}"

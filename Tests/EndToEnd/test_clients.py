@@ -8,6 +8,7 @@ import pytest
 
 import crash
 from plane import BIN, ControlPlane
+from seeds import seeds
 from waiting import PATIENCE_SECONDS, eventually
 
 
@@ -106,9 +107,10 @@ def test_curl_watches_over(plane, version):
     assert [json.loads(line)["type"] for line in lines.splitlines()] == ["ADDED", "MODIFIED", "DELETED"]
 
 
-def test_what_was_acknowledged_is_there_after_kill_9(tmp_path):
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_what_was_acknowledged_is_there_after_kill_9(tmp_path, seed):
     rounds = int(os.environ.get("MARTLET_CRASH_ROUNDS", "3"))
-    figures = crash.run(tmp_path, rounds, seed=1)
+    figures = crash.run(tmp_path, rounds, seed)
     assert figures.lost == [], figures
     assert figures.writes > 0
 

@@ -12,9 +12,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from faulty_plane import FaultyPlane, seeds
+from faulty_plane import FaultyPlane
 from moving import APPS, PODS, Cluster, app, is_ready
 from plane import API_ONLY, BIN, ROOT
+from seeds import seeds
 from upstream import CONTROLLERS, KUBERNETES, SCHEDULER, Process, needs_kubernetes
 from waiting import PATIENCE_SECONDS, eventually
 
@@ -58,7 +59,7 @@ def martlet(plane: FaultyPlane, *words: object, program: str = "martlet") -> str
     return done.stdout
 
 
-@pytest.mark.parametrize("seed", seeds(2))
+@pytest.mark.parametrize("seed", seeds([1, 2]))
 def test_drain_and_rebalance_finish_without_downtime(tmp_path: pathlib.Path, seed: int) -> None:
     with FaultyPlane(tmp_path, ADMIN, seed, "--simulated-nodes=4") as plane:
         cluster = Cluster(plane)
@@ -79,7 +80,7 @@ def test_drain_and_rebalance_finish_without_downtime(tmp_path: pathlib.Path, see
         assert any("executed" in fault for fault in plane.faults)
 
 
-@pytest.mark.parametrize("seed", seeds(2))
+@pytest.mark.parametrize("seed", seeds([1, 2]))
 @pytest.mark.parametrize("flags", [[], ["--apply"], ["--atomic"]], ids=["create", "apply", "atomic"])
 def test_submit_creates_each_object_once(tmp_path: pathlib.Path, seed: int, flags: list[str]) -> None:
     count = 5 if "--atomic" in flags else 100
@@ -100,7 +101,7 @@ def test_submit_creates_each_object_once(tmp_path: pathlib.Path, seed: int, flag
         assert martlet(plane, "export", "configmaps", program="martlet-wire").count("number:") == count
 
 
-@pytest.mark.parametrize("seed", seeds(1))
+@pytest.mark.parametrize("seed", seeds([1]))
 def test_the_python_client_writes_and_follows(tmp_path: pathlib.Path, seed: int) -> None:
     package = shutil.copytree(ROOT / "packaging/python", tmp_path / "python")
     subprocess.run(
@@ -145,7 +146,7 @@ def components(plane: FaultyPlane, maker: str) -> Iterator[None]:
         assert [one.process.poll() for one in running] == [None, None]
 
 
-@pytest.mark.parametrize("seed", seeds(1))
+@pytest.mark.parametrize("seed", seeds([1]))
 @pytest.mark.parametrize("maker", ["martlet", pytest.param("kubernetes", marks=needs_kubernetes)])
 def test_separate_controllers_and_schedulers_converge(tmp_path: pathlib.Path, maker: str, seed: int) -> None:
     with FaultyPlane(tmp_path, ADMIN, seed, *API_ONLY) as plane, components(plane, maker):

@@ -1,7 +1,6 @@
 """`martlet drain` is never worse than `kubectl drain`, and its plan is true.
 
 Each seed generates a cluster. kubectl drains one copy of it, and Martlet another, on Kubernetes' own components.
-MARTLET_DRAIN_SEEDS=10-30 or MARTLET_DRAIN_SEEDS=7,12 tries other seeds.
 
 A drain that waits for a budget never ends. The test interrupts it when the cluster's state explains each pod that is
 left, so that no verdict depends on the machine's speed.
@@ -23,13 +22,14 @@ from drain_stories import JOB, MEMBER, STATEFUL_SET, Workload, generate
 from kubectl import kubectl_program
 from moving import Object
 from plane import BIN
+from seeds import seeds
 from upstream import needs_kubernetes
 from waiting import PATIENCE_SECONDS
 
 pytestmark = needs_kubernetes
 
 #: Together they have nearly all ingredients, and little waiting. A change of the generator needs a new choice.
-SEEDS = "70,83,226,321"
+SEEDS = [70, 83, 226, 321]
 FLAGS = ["--ignore-daemonsets", "--delete-emptydir-data", "--force"]
 #: Only a failing test waits this long.
 TIMEOUT_SECONDS = 2 * PATIENCE_SECONDS
@@ -37,12 +37,6 @@ TIMEOUT_SECONDS = 2 * PATIENCE_SECONDS
 RETRY_SECONDS = 6
 #: Martlet waits for an incomplete workload for up to a minute, and then tries another way.
 PATIENT_SECONDS = 65
-
-
-def seeds() -> Iterator[int]:
-    for part in os.environ.get("MARTLET_DRAIN_SEEDS", SEEDS).split(","):
-        first, _, last = part.partition("-")
-        yield from range(int(first), int(last or first) + 1)
 
 
 @pytest.fixture(scope="module")
@@ -277,7 +271,7 @@ class Trial:
             yield from copy.unfinished_work()
 
 
-@pytest.mark.parametrize("seed", list(seeds()))
+@pytest.mark.parametrize("seed", seeds(SEEDS))
 def test_a_drain_is_no_worse_than_kubectl_and_its_plan_is_true(site: Site, seed: int, tmp_path: pathlib.Path) -> None:
     trial = Trial(site, seed, tmp_path)
     with trial.theirs.stack, trial.ours.stack:

@@ -10,9 +10,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from faulty_plane import FaultyPlane, seeds
+from faulty_plane import FaultyPlane
 from members import ask, connect
 from plane import API_ONLY, BIN
+from seeds import seeds
 from small_operators import AGENT, Collector, Creator, Fighter, Operator, RequestError, Stamper
 from waiting import eventually
 
@@ -125,7 +126,7 @@ def test_a_repeated_create_is_found_only_with_faults(tmp_path: pathlib.Path) -> 
             return children(plane, "default") != NAMES
 
     assert not has_duplicates(0, "spared")
-    assert any(has_duplicates(seed, AGENT) for seed in seeds(20))
+    assert any(has_duplicates(seed, AGENT) for seed in seeds(range(1, 21)))
 
 
 def test_a_deletion_on_a_stale_cache_is_found(tmp_path: pathlib.Path) -> None:
@@ -134,7 +135,7 @@ def test_a_deletion_on_a_stale_cache_is_found(tmp_path: pathlib.Path) -> None:
             add_families(plane, "default")
             return children(plane, "default") != NAMES and any("late" in fault for fault in plane.faults)
 
-    assert any(map(loses_children, seeds(20)))
+    assert any(map(loses_children, seeds(range(1, 21))))
 
 
 def test_the_corrected_operators_pass(tmp_path: pathlib.Path) -> None:
@@ -164,7 +165,7 @@ def test_the_corrected_operators_pass(tmp_path: pathlib.Path) -> None:
             return plane.faults
 
     with ThreadPoolExecutor(5) as pool:
-        faults = [fault for some in pool.map(run, seeds(20)) for fault in some]
+        faults = [fault for some in pool.map(run, seeds(range(1, 21))) for fault in some]
     kinds = collections.Counter(
         word for fault in faults for word in ("refused", "executed", "expires", "late") if word in fault
     )

@@ -3,8 +3,10 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
 
 from histories import UNAVAILABLE
+from seeds import seeds
 from skips import skip_on_this_machine
 
 PROGRAM = pathlib.Path(__file__).with_name("histories.py")
@@ -14,9 +16,10 @@ def run(*words):
     return subprocess.run([sys.executable, "-B", PROGRAM, *words], capture_output=True, text=True)
 
 
-def test_histories_of_members_that_are_killed_paused_and_parted_are_as_promised():
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_histories_of_members_that_are_killed_paused_and_parted_are_as_promised(seed):
     # A debug build on a busy machine takes its time.
-    words = ("6", "1", "--epoch", "3", "--clients", "8", "--election", "18")
+    words = ("6", str(seed), "--epoch", "3", "--clients", "8", "--election", "18")
     done = run(*words)
     if done.returncode == UNAVAILABLE:
         without = run(*words, "--loopback")

@@ -1,6 +1,6 @@
 """A start must fit its data directory, and members must agree on their keys.
 
-MARTLET_SLIP_SEED selects other slips, and MARTLET_SLIPS their number."""
+MARTLET_SLIPS is the number of slips that a seed selects."""
 import base64
 import json
 import os
@@ -16,6 +16,7 @@ from encryption import write
 from etcd import serve
 from members import Members, is_leader
 from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
+from seeds import seeds
 from waiting import eventually
 
 API_ONLY = ("--disable", "controllers,scheduler")
@@ -216,8 +217,9 @@ def test_servers_on_etcd_know_each_other(tmp_path, etcd):
     assert endpoints(second) and patch_policy(second, rebalance={"mode": "Off"})[0] == 200, "a stored field can change"
 
 
+@pytest.mark.parametrize("seed", seeds([1]))
 @pytest.mark.parametrize("count", [1, 3])
-def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count):
+def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count, seed):
     write(tmp_path / "keys.json", "one")
     write(tmp_path / "other.json", "two")
     shared = (*API_ONLY, "--encryption-provider-config", tmp_path / "keys.json")
@@ -241,7 +243,7 @@ def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count)
         slips += [({"--encryption-provider-config": tmp_path / "other.json"}, None, None)]
         key = make_key_and_certificate(tmp_path, "other")[0].read_bytes()
         slips += [({}, file, key) for file in files if file.endswith(".key")]
-    random.Random(int(os.environ.get("MARTLET_SLIP_SEED", "1"))).shuffle(slips)
+    random.Random(seed).shuffle(slips)
 
     def serves_correctly():
         listed = eventually(lambda: victim.get(f"{DEFAULT}/secrets"))

@@ -9,8 +9,8 @@ from extremes import version_path
 from lengths import Run, name_of, steep_steps
 from long_objects import BASES
 from long_trial import DEFAULT, NOW
+from seeds import seeds
 
-SEED = 1
 REGRESSIONS = [
     "CustomResourceDefinition:status.storedVersions",
     "Endpoints:subsets.0.addresses+Endpoints:subsets.0.ports",
@@ -23,9 +23,14 @@ CONTAINER = {"name": "a", "image": "c"}
 STRICT = {"simulated.martlet.dev/strict": "true"}
 
 
+@pytest.fixture(scope="module", params=seeds([1]))
+def seed(request):
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def run(tmp_path_factory):
-    run = Run(tmp_path_factory.mktemp("lengths"), SEED, length=400)
+def run(tmp_path_factory, seed):
+    run = Run(tmp_path_factory.mktemp("lengths"), seed, length=400)
     yield run
     run.server.plane.kill()
 
@@ -160,7 +165,7 @@ def test_a_pod_whose_status_is_too_large_gets_an_event(run, create):
 
 
 def test_a_sample_of_long_fields(run):
-    generator = random.Random(SEED)
+    generator = random.Random(run.seed)
     cases = generator.sample(run.related(), 4) + generator.sample(list(run.singles()), 40)
     cases += map(run.case, REGRESSIONS)
     run.test_all("sample", cases)

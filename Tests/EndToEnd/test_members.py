@@ -18,6 +18,7 @@ from kubectl import KUBECTLS, Kubectl
 from members import COLLECTION, Members, ask, connect, free_ports
 from plane import BIN, ControlPlane
 from production import is_populated
+from seeds import seeds
 from waiting import PATIENCE_SECONDS, eventually
 
 
@@ -388,10 +389,11 @@ def test_who_may_not_look_at_the_store_is_told_so(three):
     assert answer.status == 403, answer.read()
 
 
-def test_members_are_killed_in_turn_while_clients_write(tmp_path, monkeypatch):
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_members_are_killed_in_turn_while_clients_write(tmp_path, monkeypatch, seed):
     """With the default election timeout. Further elections on a busy machine must lose nothing either."""
     monkeypatch.setattr(ControlPlane, "member_flags", ())
-    figures = cluster.run(tmp_path, int(os.environ.get("MARTLET_MEMBER_ROUNDS", "3")), seed=1)
+    figures = cluster.run(tmp_path, int(os.environ.get("MARTLET_MEMBER_ROUNDS", "3")), seed)
     assert figures["lost"] == [] and figures["writes"] > 0
 
 

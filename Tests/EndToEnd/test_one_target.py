@@ -11,6 +11,7 @@ from bulk_service import bulk as bulk
 from bulk_service import connect, grpc
 from console import Console
 from plane import ControlPlane
+from seeds import seeds
 from waiting import eventually
 
 USERS = ("owner", "viewer", "reader", "stranger")
@@ -143,7 +144,7 @@ def reached_over_grpc(messages, stub, verb, target, selector):
     return {(target.namespace, target.name)} if outcome.code == 200 else None
 
 
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", seeds([1, 2]))
 def test_http_grpc_and_the_console_allow_the_same(bulk, server, consoles, seed):  # noqa: F811
     chance, successes = random.Random(seed), 0
     channels = {user: connect(server, f"{user}-token") for user in USERS}
@@ -186,12 +187,13 @@ def test_http_grpc_and_the_console_allow_the_same(bulk, server, consoles, seed):
         channel.close()
 
 
-def test_a_read_only_console_changes_nothing(server):
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_a_read_only_console_changes_nothing(server, seed):
     def objects():
         lists = (as_user(server, "admin", "GET", path_of(*kind[:2], "", ""))[1] for kind in RESOURCES)
         return [found["items"] for found in lists]
 
-    chance, before, statuses = random.Random(1), objects(), set()
+    chance, before, statuses = random.Random(seed), objects(), set()
     queries = ["", "dryRun=All", "dryRun=All", "dryRun=", "dryRun=All&dryRun=", "x=1;dryRun=All", "dry%52un=All"]
     bodies = [None, {}, {"propagationPolicy": "Background"}, {"metadata": {"name": "own", "labels": {"a": "b"}}}]
     with Console(server.kubeconfig, "--read-only") as console:

@@ -1,7 +1,6 @@
-"""Extreme times, depths, numbers and sizes get a 4xx, or stay readable on every member. MARTLET_SEED selects others."""
+"""Extreme times, depths, numbers and sizes get a 4xx, or stay readable on every member."""
 
 import json
-import os
 import pathlib
 import random
 import tarfile
@@ -13,10 +12,10 @@ from members import Members, connect
 from plane import ControlPlane
 from production import audit_and_encryption
 from readable import check_collection, check_readable, delete_all, send
+from seeds import seeds
 from tenants import CORE, DEFINITIONS, THINGS, definition
 from waiting import eventually
 
-SEED = os.environ.get("MARTLET_SEED", "1")
 FLAGS = ("--disable=controllers,scheduler", "--disable-admission-plugins=ServiceAccount")
 REVISIONS = "/apis/apps/v1/namespaces/default/controllerrevisions"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
@@ -63,8 +62,8 @@ def extremes(chance, name):
     yield DEFINITIONS, deep
 
 
-def store_extremes(plane, rounds):
-    chance, connection, paths, statuses = random.Random(SEED), connect(plane), [], set()
+def store_extremes(plane, seed, rounds):
+    chance, connection, paths, statuses = random.Random(str(seed)), connect(plane), [], set()
     assert send(connection, "POST", DEFINITIONS, json.dumps(definition(FREE)))[0] == 201
     eventually(lambda: send(connection, "GET", THINGS)[0] == 200)
     for number in range(rounds):
@@ -81,20 +80,22 @@ def store_extremes(plane, rounds):
 
 
 @pytest.mark.self_checks
-def test_on_another_member_and_after_a_restart(tmp_path):
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_on_another_member_and_after_a_restart(tmp_path, seed):
     cluster = Members(tmp_path, 3, *FLAGS).start()
-    paths = store_extremes(cluster.planes[0], rounds=12)
+    paths = store_extremes(cluster.planes[0], seed, rounds=12)
     check_readable(cluster.planes[1], paths)
     assert cluster.planes[0].stop() == 0
     check_readable(cluster.planes[0].start(), paths)
     delete_all(cluster.planes[2], paths)
 
 
-def test_on_etcd(tmp_path):
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_on_etcd(tmp_path, seed):
     etcd = Etcd(tmp_path)
     try:
         plane = ControlPlane(tmp_path, *FLAGS, f"--etcd-servers={etcd.urls}", *audit_and_encryption(tmp_path)).start()
-        paths = store_extremes(plane, rounds=30)
+        paths = store_extremes(plane, seed, rounds=30)
         assert plane.stop() == 0
         check_readable(plane.start(), paths)
         delete_all(plane, paths)

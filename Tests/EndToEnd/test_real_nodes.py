@@ -9,6 +9,7 @@ import pytest
 from members import ask, connect
 from plane import BIN, ROOT, ControlPlane
 from production import audit_and_encryption
+from seeds import seeds
 from waiting import eventually
 
 CLAIMS = "/api/v1/namespaces/default/persistentvolumeclaims"
@@ -249,7 +250,7 @@ def test_only_its_own_addresses_are_changed(cluster):
     assert (cluster.addresses("own"), cluster.addresses("classed")) == (["198.51.100.1"], [])
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", seeds(range(3)))
 def test_no_port_is_given_twice_and_no_free_one_is_withheld(cluster, seed):
     chance = random.Random(seed)
     nodes = {}

@@ -2,8 +2,8 @@
 
 If Martlet starts and ignores a part of the file, it warns. `DIFFERENCES` lists where the verdicts may differ.
 
-Each seed makes one mistake in each kind of file. MARTLET_SETTINGS_SEEDS=10-30 or MARTLET_SETTINGS_SEEDS=7,12 tries
-other seeds, and MARTLET_SETTINGS_SEEDS=all makes every mistake in every place. A case takes about 0.4 s of CPU time.
+Each seed makes one mistake in each kind of file. MARTLET_SEEDS=0-9999 makes every mistake in every place.
+A case takes about 0.4 s of CPU time.
 
 The judge is v1.34. Of these samples, v1.36 reads only the WebhookAdmissionConfiguration differently: it is strict.
 """
@@ -11,7 +11,6 @@ The judge is v1.34. Of these samples, v1.36 reads only the WebhookAdmissionConfi
 import contextlib
 import dataclasses
 import difflib
-import os
 import pathlib
 import re
 import shutil
@@ -25,13 +24,14 @@ import pytest
 from etcd import Etcd
 from members import free_ports
 from plane import BIN, make_key_and_certificate
+from seeds import seeds
 from settings_files import LENIENT_PLUGINS, OTHER_FILES, SAMPLES, Case, Sample, all_cases, generate
 from upstream import KUBERNETES, SCHEDULER, SERVER, needs_kubernetes
 from waiting import PATIENCE_SECONDS
 
 pytestmark = needs_kubernetes
 
-SEEDS = "0-5"
+SEEDS = seeds(range(6))
 #: Martlet rejects even a valid file: it has no credentials for admission webhooks.
 UNSUPPORTED = "ValidatingAdmissionWebhook.yaml"
 #: kube-apiserver reads the files of the admission plugins after all others, and then logs this.
@@ -203,12 +203,6 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Programs]:
         yield Programs(tmp_path_factory.mktemp("settings"), stack)
 
 
-def seeds() -> Iterator[int]:
-    for part in os.environ.get("MARTLET_SETTINGS_SEEDS", SEEDS).replace("all", "0-9999").split(","):
-        first, _, last = part.partition("-")
-        yield from range(int(first), int(last or first) + 1)
-
-
 def cases() -> Iterator[Case]:
     """The cases of the seeds, and for each sample a mistake that repeats a key, preferably a missing dash."""
     for sample in SAMPLES:
@@ -216,7 +210,7 @@ def cases() -> Iterator[Case]:
             groups = all_cases(sample)
             candidates = [*groups.get("repeated key", []), *groups.get("missing dash", [])]
             repeating = [case for case in candidates if case.document.repeated_lines][-1:]
-            yield from dict.fromkeys([*repeating, *generate(sample, [*seeds()])])
+            yield from dict.fromkeys([*repeating, *generate(sample, SEEDS)])
 
 
 def ignored_part(case: Case, theirs: Verdict) -> str | None:

@@ -13,6 +13,7 @@ import threading
 import pytest
 
 from plane import BIN, ControlPlane
+from seeds import seeds
 from twins import JSON, MERGE, Request, Twins
 from upstream import KUBERNETES, SERVER, needs_kubernetes
 from waiting import PATIENCE_SECONDS, eventually
@@ -182,8 +183,9 @@ def test_node_selectors(twins):
 
 
 @needs_kubernetes
-def test_random_tolerations(twins):
-    chance = random.Random(1)
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_random_tolerations(twins, seed):
+    chance = random.Random(seed)
 
     def toleration():
         one = exists(chance.choice(["a", "a", "a", "b", "example.com/gpu", ""]))
@@ -193,10 +195,11 @@ def test_random_tolerations(twins):
         return one | ({"tolerationSeconds": chance.choice([None, 1, 300])} if one["effect"] == "NoExecute" else {})
 
     whitelist = json.dumps([{"Key": "a", "OPERATOR": "Exists"}, exists("", effect="NoExecute", tolerationSeconds=300)])
+    defaults = json.dumps([toleration(), toleration()])
     paths = [
-        pods_in(twins, "cluster"),
-        pods_in(twins, "open", tolerationsWhitelist="", defaultTolerations=json.dumps([toleration(), toleration()])),
-        pods_in(twins, "strict", tolerationsWhitelist=whitelist, defaultTolerations="null"),
+        pods_in(twins, f"cluster-{seed}"),
+        pods_in(twins, f"open-{seed}", tolerationsWhitelist="", defaultTolerations=defaults),
+        pods_in(twins, f"strict-{seed}", tolerationsWhitelist=whitelist, defaultTolerations="null"),
     ]
     limits = [{}, {}, {"cpu": "1"}, {"example.com/gpu": "1", "example.com/fpga": "1"}]
     statuses = {

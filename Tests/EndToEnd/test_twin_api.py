@@ -1,9 +1,8 @@
-"""Seeded requests get the same responses from kube-apiserver and Martlet. MARTLET_TWIN_SEED selects other requests.
+"""Seeded requests get the same responses from kube-apiserver and Martlet.
 
 If both accept a request, the status, the media type, the warnings and the object are compared."""
 
 import copy
-import os
 import pathlib
 import random
 import re
@@ -11,13 +10,13 @@ import re
 import pytest
 import yaml
 
+from seeds import seeds
 from tenants import definition
 from twins import APPLY, JSON, MERGE, PROTOBUF, Request, Twins, differences, send
 from upstream import needs_kubernetes
 
 pytestmark = [needs_kubernetes, pytest.mark.debug]
 
-SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
 TEXT = pathlib.Path(__file__).with_name("twin-objects.yaml").read_text()
 OBJECTS = yaml.safe_load(TEXT.replace("/NS/", "/namespaces/default/"))
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -155,8 +154,9 @@ def compare(twins, what, request):
 
 
 @pytest.mark.parametrize("path", OBJECTS, ids=lambda path: path.rpartition("/")[2])
-def test_varied_objects(twins, path):
-    chance, valid = random.Random(f"{SEED}{path}"), complete(path, twins)
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_varied_objects(twins, path, seed):
+    chance, valid = random.Random(f"{seed}{path}"), complete(path, twins)
     results = [compare(twins, *generate(path, valid, twins, chance)) for _ in range(REQUESTS_PER_KIND)]
     assert not (unknown := [line for _, lines in results for line in lines]), "\n".join(unknown)
     assert {is_accepted for is_accepted, _ in results} == {True, False}

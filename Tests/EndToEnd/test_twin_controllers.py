@@ -1,20 +1,17 @@
-"""After each seeded action, Kubernetes' controllers and scheduler reach the same state as Martlet's.
-
-MARTLET_TWIN_SEED selects other actions."""
+"""After each seeded action, Kubernetes' controllers and scheduler reach the same state as Martlet's."""
 
 import collections
-import os
 import random
 
 import pytest
 
+from seeds import seeds
 from twins import MAKERS, MERGE, Request, Twins, differences, send
 from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
 from waiting import eventually
 
 pytestmark = [needs_kubernetes, pytest.mark.debug]
 
-SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
 STEPS = 8
 #: A pod with this image stays pending, so that its rollout stops halfway.
 STUCK = "stuck"
@@ -28,8 +25,14 @@ KNOWN = {
 }
 
 
+@pytest.fixture(scope="module", params=seeds([1]))
+def seed(request):
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def twins(tmp_path_factory):
+def twins(tmp_path_factory, seed):
+    """New for each seed, whose objects have the same names."""
     twins = Twins(tmp_path_factory.mktemp("twins"))
     try:
         for cluster, maker in zip(twins.clusters, MAKERS, strict=True):
@@ -107,8 +110,8 @@ def state(cluster, path, name):
         ("batch", "jobs", job),
     ],
 )
-def test_seeded_changes(twins, group, name, specs):
-    path, specs, history = f"/apis/{group}/v1/namespaces/default/{name}", specs(random.Random(f"{SEED}{name}")), []
+def test_seeded_changes(twins, seed, group, name, specs):
+    path, specs, history = f"/apis/{group}/v1/namespaces/default/{name}", specs(random.Random(f"{seed}{name}")), []
     recent = collections.deque(maxlen=5)
 
     def have_settled():

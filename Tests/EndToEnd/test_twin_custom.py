@@ -1,6 +1,6 @@
 """Generated CRDs get the same writes and schema changes on kube-apiserver and on Martlet.
 
-MARTLET_TWIN_SEED selects other CRDs, and MARTLET_TWIN_CRDS their number."""
+MARTLET_TWIN_CRDS is the number of CRDs for each seed."""
 
 import copy
 import itertools
@@ -12,13 +12,13 @@ import re
 import pytest
 
 import random_schemas
+from seeds import seeds
 from twins import APPLY, JSON, MERGE, Request, Twins, differences, send
 from upstream import needs_kubernetes
 from waiting import eventually
 
 pytestmark = [needs_kubernetes, pytest.mark.debug]
 
-SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
 COUNT = int(os.environ.get("MARTLET_TWIN_CRDS", "16"))
 STEPS = 40
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -27,8 +27,8 @@ DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 class Sequence:
     """One CRD, and one of its objects at a time."""
 
-    def __init__(self, twins, number):
-        self.twins, self.chance = twins, random.Random(f"{SEED}/{number}")
+    def __init__(self, twins, seed, number):
+        self.twins, self.chance = twins, random.Random(f"{seed}/{number}")
         self.group, self.generation, self.name = f"g{number}.example.com", 0, "x"
         self.log, self.revisions = [], [None, None]
         self.has_status = self.chance.random() < 0.7
@@ -215,12 +215,17 @@ def brief(body):
     )
 
 
+@pytest.fixture(scope="module", params=seeds([1]))
+def seed(request):
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def sequences(tmp_path_factory):
+def sequences(tmp_path_factory, seed):
     twins = Twins(tmp_path_factory.mktemp("twins"))
     try:
         # kube-apiserver delays the creates of a new CRD, so all CRDs come first.
-        yield [Sequence(twins, number) for number in range(COUNT)]
+        yield [Sequence(twins, seed, number) for number in range(COUNT)]
     finally:
         twins.close()
 

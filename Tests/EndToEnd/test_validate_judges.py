@@ -1,7 +1,6 @@
 """`kustomize build` and `helm template` judge martlet validate on samples with one generated mistake each."""
 
 import json
-import os
 import random
 import subprocess
 
@@ -9,6 +8,7 @@ import pytest
 import yaml
 
 from repositories import RENDERERS, Repository, chart, manifest, needs_renderers, service, write
+from seeds import are_all, seeds
 
 pytestmark = needs_renderers
 
@@ -94,11 +94,12 @@ def is_yaml(text):
     ],
     ids=["kustomize", "helm"],
 )
-def test_validate_fails_exactly_when_the_tool_does(tmp_path, sample, command):
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_validate_fails_exactly_when_the_tool_does(tmp_path, sample, command, seed):
     cases = list(mutants(sample))
-    if os.environ.get("MARTLET_SEEDS") != "all":
+    if not are_all():
         of_lines = [case for case in cases if case[0].split()[0] in LINE_MISTAKES]
-        cases = [case for case in cases if case not in of_lines] + random.Random(1).sample(of_lines, 25)
+        cases = [case for case in cases if case not in of_lines] + random.Random(seed).sample(of_lines, 25)
     cases.append(("nothing", "", sample))
     repository = Repository(
         tmp_path,

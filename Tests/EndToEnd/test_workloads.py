@@ -11,6 +11,7 @@ from kubectl import Kubectl
 from kubectl import only_new_kubectl as only_new_kubectl
 from members import connect
 from plane import ControlPlane
+from seeds import seeds
 from waiting import KUBECTL_TIMEOUT, eventually
 
 NODES = 3
@@ -136,7 +137,7 @@ def wait_for_changes(plane, count):
             last, quiet = revision(plane), time.monotonic() + 1
 
 
-@pytest.mark.parametrize("seed", [1])
+@pytest.mark.parametrize("seed", seeds([1]))
 def test_a_killed_server_leaves_what_an_undisturbed_one_does(tmp_path, seed):
     states = []
     for kills in (False, True):

@@ -10,6 +10,7 @@ import pytest
 from api_requests import post
 from kubectl import KUBECTLS
 from plane import BIN
+from seeds import seeds
 from waiting import eventually
 
 PIECES = [
@@ -32,7 +33,6 @@ SHAPES = [
 KNOWN = [r'"it\'s"', "[rsync, backup:]", r'"^\/api"', "[curl, http://web/health?ready=1]"]
 HEADER = "apiVersion: example.com/v1\nkind: Note\n"
 NOTES = "/apis/example.com/v1/namespaces/default/notes"
-SEEDS = range(int(os.environ.get("MARTLET_YAML_SEEDS", 1)))
 
 
 def spellings(seed):
@@ -63,7 +63,7 @@ def notes(plane):
     return plane
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", seeds([0]))
 def test_yaml_is_read_as_kubectl_reads_it(notes, tmp_path, seed):
     rejected = set()
     for number, spelling in enumerate(spellings(seed)):
