@@ -232,6 +232,17 @@ targets += group(
         module("Manifests", uses: "APIClient Encodings GRPC Kubernetes Posix Transport Wire"),
     ])
 
+// MARK: Commands
+
+targets += group(
+    "Sources/Commands",
+    [
+        module("CommandSupport", uses: "Posix Wire", onCallersExecutor),
+        module(
+            "Settle", uses: "APIClient APIErrors CommandSupport Kubernetes Logging Posix Timeouts Wire",
+            onCallersExecutor),
+    ])
+
 // MARK: Access
 
 targets += group(
@@ -359,7 +370,7 @@ targets += group(
             "ControlPlane",
             uses: """
                 API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks Backups
-                BuildInfo BuiltInObjects CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding
+                BuildInfo BuiltInObjects CEL CommandSupport Controllers Crashes Encodings Etcd EtcdStorage Forwarding
                 HTTPAdapter InProcess Joining KeyManagement KubeClient Kubernetes Logging Monitoring Moves OpenIDConnect
                 Peers PKI Posix Registry Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport
                 Validation Webhooks Wire
@@ -368,6 +379,13 @@ targets += group(
 
 // MARK: Programs
 
+targets += group(
+    "Sources/Commands",
+    [
+        module(
+            "SetupNetwork", uses: "APIClient APIErrors Controllers Doctor KubeClient Kubernetes Posix Timeouts Wire",
+            onCallersExecutor)
+    ])
 targets += group(
     "Sources/Console",
     [
@@ -401,7 +419,7 @@ targets += group(
         module(
             "WireProgram",
             uses: """
-                APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC
+                APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects CommandSupport Controllers Encodings GRPC
                 KubeClient Kubernetes Manifests OfflineValidation Posix Repositories Timeouts Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
@@ -412,11 +430,11 @@ targets += directory(
         "martlet",
         uses: """
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
-            AuthorizationWebhooks Backups BuildInfo CNotices Console Controllers ControlPlane
+            AuthorizationWebhooks Backups BuildInfo CNotices CommandSupport Console Controllers ControlPlane
             CStrategyTemplates Discovery Doctor Encodings Etcd Forwarding Joining KubeClient Kubernetes Logging
             Manifests Monitoring Moves NodesProgram OfflineValidation OpenIDConnect PKI PodSecurity Posix Registry Scheduler
-            SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks Wire
-            WireProgram
+            SchedulerEngine Settle SetupNetwork SimulatedNodes Store StoreCore StrategyHost Transport
+            Validation Webhooks Wire WireProgram
             """, onCallersExecutor, linker: standalone))
 
 // MARK: Text
@@ -515,12 +533,13 @@ targets += group(
         tests("Caching", uses: "Caching SeededRandomness Wire"),
         tests("CaseFiles", uses: "CaseFiles"),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
+        tests("CommandSupport", uses: "CommandSupport"),
         tests("Console", uses: "Console Transport"),
         tests(
             "ControlPlane",
             uses: """
-                Controllers ControlPlane Forwarding Joining Kubernetes Logging PKI Posix Registry Store TemporaryFiles
-                Wire
+                CommandSupport Controllers ControlPlane Forwarding Joining Kubernetes Logging PKI Posix Registry Store
+                TemporaryFiles Wire
                 """),
         tests(
             "Controllers",
@@ -558,9 +577,9 @@ targets += group(
         tests(
             "Martlet",
             uses: """
-                API ArgumentParser Authentication CaseFiles Controllers ControlPlane Encodings Joining KubeClient
-                Kubernetes Manifests martlet OfflineValidation PKI Registry Scheduler SchedulerEngine SeededRandomness
-                SimulatedNodes StrategyHost Wire WireProgram
+                API ArgumentParser Authentication CaseFiles CommandSupport Controllers ControlPlane Encodings Joining
+                KubeClient Kubernetes Manifests martlet OfflineValidation PKI Registry Scheduler SchedulerEngine
+                SeededRandomness SimulatedNodes StrategyHost Wire WireProgram
                 """),
         tests("Manifests", uses: "APIClient Kubernetes Manifests Wire"),
         tests("OfflineValidation", uses: "CaseFiles Manifests OfflineValidation", data: ["Cases"]),
@@ -595,6 +614,9 @@ targets += group(
                 APIClient APIErrors Controllers FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine
                 StrategyHost Waiting Wire
                 """),
+        tests("SeededRandomness", uses: "SeededRandomness"),
+        tests("Settle", uses: "APIClient APIErrors CaseFiles FakeAPI Kubernetes Settle Wire", data: ["Cases"]),
+        tests("SetupNetwork", uses: "Controllers SetupNetwork Wire"),
         tests(
             "SimulatedNodes",
             uses: "APIClient CaseFiles FakeAPI Kubernetes Logging SimulatedNodes Wire", data: ["Cases"]),

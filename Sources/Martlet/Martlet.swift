@@ -1,12 +1,9 @@
 import ArgumentParser
 import BuildInfo
-import Backups
-import ControlPlane
+import CommandSupport
 import Glibc
-import KubeClient
 import NodesProgram
 import Posix
-import Store
 import StrategyHost
 import Synchronization
 import WireProgram
@@ -72,35 +69,10 @@ struct Martlet: AsyncParsableCommand {
     private static func run() async {
         let help = Help(words)
         do {
-            var command = try parsed(help.words)
-            if command.isComponent { flags.withLock { $0 = FlagValues.all(of: command) } }
-            if var command = command as? any AsyncParsableCommand {
-                try await command.run()
-            } else {
-                try command.run()
-            }
+            try await runCommand(help.words)
             ProcessEnd.now(status: 0)
-        } catch let end as ExitReason {
-            Warnings.printWaiting()
-            LogOutput.writeLine(end.message)
-            ProcessEnd.now(status: end.status)
-        } catch let error as SettingError {
-            Warnings.printWaiting()
-            LogOutput.writeLines("\(error)")
-            let servers = ["serve", APIServerProgram.name, ControllerManagerProgram.name, SchedulerProgram.name]
-            ProcessEnd.now(status: servers.contains(words.first ?? "") ? ExitReason(error).status : 64)
-        } catch let error as KubeconfigError {
-            LogOutput.writeLine("\(error)")
-            ProcessEnd.now(status: 64)
-        } catch let error where error is StoreCommandError || error is BackupError {
-            LogOutput.writeLine("\(error)")
-            ProcessEnd.now(status: 1)
-        } catch let error as TokenError {
-            LogOutput.writeLine("\(error)")
-            ProcessEnd.now(status: 1)
-        } catch let error as LogProblem {
-            LogOutput.writeLine("\(error)")
-            ProcessEnd.now(status: 1)
+        } catch let error as CommandError {
+            error.exit()
         } catch {
             // Requests for help or the version are errors too. The text is empty if a command has already
             // printed its error.
@@ -112,6 +84,21 @@ struct Martlet: AsyncParsableCommand {
                     status == 1 ? text.printable : text, to: status == 0 ? STDOUT_FILENO : STDERR_FILENO)
             }
             ProcessEnd.now(status: status)
+        }
+    }
+
+    private static func runCommand(_ arguments: [String]) async throws {
+        do {
+            var command = try parsed(arguments)
+            if command.isComponent { flags.withLock { $0 = FlagValues.all(of: command) } }
+            if var command = command as? any AsyncParsableCommand {
+                try await command.run()
+            } else {
+                try command.run()
+            }
+        } catch {
+            let servers = ["serve", APIServerProgram.name, ControllerManagerProgram.name, SchedulerProgram.name]
+            throw CommandError.converting(error, isServer: servers.contains(words.first ?? ""))
         }
     }
 

@@ -1,3 +1,4 @@
+import CommandSupport
 import Joining
 import Testing
 
@@ -21,7 +22,9 @@ struct StartRulesTests {
 
     /// Returns the flag or file that a refusal begins with.
     private func refused(_ check: () throws -> Void) -> String? {
-        do { try check() } catch { return String(ExitReason(error).message.prefix { $0 != " " && $0 != "," }) }
+        do { try check() } catch {
+            return String(CommandError(ofServer: error).description.prefix { $0 != " " && $0 != "," })
+        }
         return nil
     }
 

@@ -1,4 +1,5 @@
 @testable import ControlPlane
+import CommandSupport
 import KubeClient
 import Kubernetes
 import Testing

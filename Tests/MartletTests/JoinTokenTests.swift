@@ -1,4 +1,5 @@
 import Authentication
+import CommandSupport
 import Encodings
 import Kubernetes
 import PKI
@@ -66,7 +67,7 @@ struct JoinTokenTests {
         ])
     func form(text: String) {
         #expect(
-            throws: TokenError(
+            throws: CommandError(
                 #"the bootstrap token \#(goQuoted(text)) was not of the form "\\A([a-z0-9]{6})\\.([a-z0-9]{16})\\z""#)
         ) { try JoinToken(text) }
     }
@@ -76,17 +77,17 @@ struct JoinTokenTests {
         var token = try Self.token()
         token.groups = ["system:masters"]
         #expect(
-            throws: TokenError(
+            throws: CommandError(
                 #"bootstrap group "system:masters" is invalid (must match \Asystem:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]\z)"#
             )
         ) { try token.check() }
         (token.usages, token.groups) = (["signing"], [JoinToken.defaultGroup])
-        #expect(throws: TokenError(#"token groups cannot be specified unless --usages includes "authentication""#)) {
+        #expect(throws: CommandError(#"token groups cannot be specified unless --usages includes "authentication""#)) {
             try token.check()
         }
         token.usages = ["sign"]
         #expect(
-            throws: TokenError(
+            throws: CommandError(
                 "invalid bootstrap token usage string: sign, valid usage options: signing,authentication")
         ) { try token.check() }
     }
@@ -122,7 +123,7 @@ struct JoinTokenTests {
         "says what to do if only the server's own machine reaches it",
         arguments: ["https://127.0.0.1:6443", "https://[::1]:6443", "https://localhost:6443"])
     func loopback(server: String) throws {
-        let error = #expect(throws: TokenError.self) {
+        let error = #expect(throws: CommandError.self) {
             try JoinCommand(clusterInfo: Self.clusterInfo(server: server))
         }
         #expect(error?.description.hasSuffix("martlet serve --listen 0.0.0.0:6443") == true)
@@ -133,6 +134,6 @@ struct JoinTokenTests {
         arguments: ["", "[", "clusters: []", "clusters: [{cluster: {server: x}}]"])
     func operators(kubeconfig: String) {
         let map = CoreV1.ConfigMap { $0.data = ["kubeconfig": kubeconfig] }
-        #expect(throws: TokenError.self) { try JoinCommand(clusterInfo: map) }
+        #expect(throws: CommandError.self) { try JoinCommand(clusterInfo: map) }
     }
 }

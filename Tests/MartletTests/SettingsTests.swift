@@ -1,6 +1,7 @@
 import API
 import ArgumentParser
 import Authentication
+import CommandSupport
 import Controllers
 @testable import ControlPlane
 import Joining

@@ -1,4 +1,5 @@
 import CaseFiles
+import CommandSupport
 import Manifests
 import OfflineValidation
 import Testing
@@ -26,7 +27,7 @@ struct SubmissionTests {
         try await submission.send { writes, receive in
             let attempt = attempts.popFirst() ?? "none is left"
             if attempt == "lost" {
-                throw LostConnection(failure: Failure(.unavailable, attempt), sentIDs: writes.map(\.id))
+                throw LostConnection(failure: CommandError(.unavailable, attempt), sentIDs: writes.map(\.id))
             }
             let code = try #require(Self.codes[attempt])
             receive([WriteOutcome(id: 0, code: code, message: attempt, retryAfterSeconds: attempt == "busy" ? 1 : 0)])

@@ -1,17 +1,16 @@
 import ArgumentParser
-import ControlPlane
+import CommandSupport
 import KubeClient
 import Transport
-import Wire
 
 // What the commands that work on any cluster share.
 
 extension Duration {
-    init(flag: String, _ text: String) throws {
-        guard let parsed = try? GoDuration(parsing: text), parsed.nanoseconds >= 0 else {
+    /// For a command's `validate()`, whose errors are ArgumentParser's.
+    init(validating flag: String, _ text: String) throws(ValidationError) {
+        do throws(SettingError) { try self.init(flag: flag, text) } catch {
             throw ValidationError("\(flag) takes a duration such as 30s, not \(text)")
         }
-        self = parsed.duration
     }
 }
 

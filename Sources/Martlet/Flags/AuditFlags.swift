@@ -1,6 +1,7 @@
 import ArgumentParser
 import Audit
 import AuditBackends
+import CommandSupport
 import ControlPlane
 import Posix
 import Wire

@@ -1,5 +1,6 @@
 import ArgumentParser
 import AuditBackends
+import CommandSupport
 import ControlPlane
 import KubeClient
 import Wire
@@ -44,17 +45,10 @@ struct AuditWebhookFlags: ParsableArguments {
         settings.eventsMax = auditWebhookBatchBufferSize
         settings.batchEventsMax = auditWebhookBatchMaxSize
         settings.batchBytesMax = auditWebhookTruncateMaxBatchSize
-        settings.batchWait = try Self.duration(auditWebhookBatchMaxWait, "--audit-webhook-batch-max-wait")
-        settings.firstPause = try Self.duration(auditWebhookInitialBackoff, "--audit-webhook-initial-backoff")
+        settings.batchWait = try Duration(
+            flag: "--audit-webhook-batch-max-wait", auditWebhookBatchMaxWait, example: "30s", minimum: .aboveZero)
+        settings.firstPause = try Duration(
+            flag: "--audit-webhook-initial-backoff", auditWebhookInitialBackoff, example: "30s", minimum: .aboveZero)
         return settings
-    }
-
-    private static func duration(_ text: String, _ flag: String) throws(SettingError) -> Duration {
-        let duration: GoDuration
-        do throws(GoDurationError) { duration = try GoDuration(parsing: text) } catch {
-            throw SettingError(flag, "takes a duration such as 30s: \(error)")
-        }
-        guard duration.nanoseconds > 0 else { throw SettingError(flag, "takes a duration above 0, not \(text)") }
-        return duration.duration
     }
 }

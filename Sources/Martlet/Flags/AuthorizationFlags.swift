@@ -1,6 +1,7 @@
 import ArgumentParser
 import Authorization
 import AuthorizationWebhooks
+import CommandSupport
 import ControlPlane
 import Wire
 
@@ -78,18 +79,14 @@ struct AuthorizationFlags: ParsableArguments {
             throw SettingError("--authorization-webhook-version", "takes v1 or v1beta1, not \"\(webhook.version)\"")
         }
         if let text = authorizationWebhookCacheAuthorizedTtl {
-            webhook.allowedLifetime = try Self.duration(text, "--authorization-webhook-cache-authorized-ttl")
+            webhook.allowedLifetime = try Duration(
+                flag: "--authorization-webhook-cache-authorized-ttl", text, example: "30s", minimum: .unlimited)
         }
         if let text = authorizationWebhookCacheUnauthorizedTtl {
-            webhook.refusedLifetime = try Self.duration(text, "--authorization-webhook-cache-unauthorized-ttl")
+            webhook.refusedLifetime = try Duration(
+                flag: "--authorization-webhook-cache-unauthorized-ttl", text, example: "30s", minimum: .unlimited)
         }
         return webhook
-    }
-
-    private static func duration(_ text: String, _ flag: String) throws(SettingError) -> Duration {
-        do throws(GoDurationError) { return try GoDuration(parsing: text).duration } catch {
-            throw SettingError(flag, "takes a duration such as 30s: \(error)")
-        }
     }
 }
 

@@ -1,5 +1,6 @@
 import APIClient
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 
 /// The flags that kube-controller-manager and kube-scheduler have in common.
@@ -50,12 +51,12 @@ struct ComponentFlags: ParsableArguments {
         lease.name = leaderElectResourceName ?? lease.name
         lease.namespace = leaderElectResourceNamespace ?? lease.namespace
         lease.duration =
-            try Settings.duration(leaderElectLeaseDuration, flag: "--leader-elect-lease-duration") ?? lease.duration
+            try Duration(flag: "--leader-elect-lease-duration", ifSet: leaderElectLeaseDuration) ?? lease.duration
         lease.renewDeadline =
-            try Settings.duration(leaderElectRenewDeadline, flag: "--leader-elect-renew-deadline")
+            try Duration(flag: "--leader-elect-renew-deadline", ifSet: leaderElectRenewDeadline)
             ?? lease.renewDeadline
         lease.retryPeriod =
-            try Settings.duration(leaderElectRetryPeriod, flag: "--leader-elect-retry-period") ?? lease.retryPeriod
+            try Duration(flag: "--leader-elect-retry-period", ifSet: leaderElectRetryPeriod) ?? lease.retryPeriod
         if let problem = lease.problem {
             throw SettingError("--leader-elect-renew-deadline", "does not fit: \(problem)")
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Controllers
 import ControlPlane
 import Wire
@@ -88,16 +89,19 @@ struct ControllerFlags: ParsableArguments {
         do throws(UnknownController) {
             settings.controllers = try ControllerSet.names(controllers.split(separator: ",").map { String($0) })
         } catch { throw SettingError("--controllers", "\(error)") }
-        settings.certificateDuration = try Self.duration(
-            clusterSigningDuration, "--cluster-signing-duration", example: "8760h", min: (.seconds(600), "10m"))
+        settings.certificateDuration = try Duration(
+            flag: "--cluster-signing-duration", clusterSigningDuration, example: "8760h",
+            minimum: .atLeast(.seconds(600), text: "10m"))
         guard terminatedPodGcThreshold >= 0 else {
             throw SettingError("--terminated-pod-gc-threshold", "takes no negative number")
         }
         settings.endedPodsMax = terminatedPodGcThreshold
-        settings.nodeMonitorGrace = try Self.duration(
-            nodeMonitorGracePeriod, "--node-monitor-grace-period", example: "50s", min: (.seconds(1), "1s"))
-        settings.nodeStartupGrace = try Self.duration(
-            nodeStartupGracePeriod, "--node-startup-grace-period", example: "1m", min: (.seconds(1), "1s"))
+        settings.nodeMonitorGrace = try Duration(
+            flag: "--node-monitor-grace-period", nodeMonitorGracePeriod, example: "50s",
+            minimum: .atLeast(.seconds(1), text: "1s"))
+        settings.nodeStartupGrace = try Duration(
+            flag: "--node-startup-grace-period", nodeStartupGracePeriod, example: "1m",
+            minimum: .atLeast(.seconds(1), text: "1s"))
         settings.nodeEvictionRates = try evictionRates()
         settings.forcesDetach = !disableForceDetachOnTimeout
         settings.provisionsVolumes = enableDynamicProvisioning
@@ -105,9 +109,10 @@ struct ControllerFlags: ParsableArguments {
         settings.sliceEndpointsMax = try Self.sliceSize(maxEndpointsPerSlice, "--max-endpoints-per-slice")
         settings.mirroredAddressesMax = try Self.sliceSize(
             mirroringMaxEndpointsPerSubset, "--mirroring-max-endpoints-per-subset")
-        settings.legacyTokenUnusedMax = try Self.duration(
-            legacyServiceAccountTokenCleanUpPeriod, "--legacy-service-account-token-clean-up-period", example: "8760h",
-            min: (.zero, "0s"))
+        settings.legacyTokenUnusedMax = try Duration(
+            flag: "--legacy-service-account-token-clean-up-period", legacyServiceAccountTokenCleanUpPeriod,
+            example: "8760h",
+            minimum: .atLeast(.zero, text: "0s"))
         settings.autoscalers = try autoscalers()
         settings.nodeNetworks = try nodeNetworks()
         settings.hasCloudRoutes = configureCloudRoutes
@@ -139,21 +144,10 @@ struct ControllerFlags: ParsableArguments {
         return count
     }
 
-    private static func duration(
-        _ text: String, _ flag: String, example: String, min: (duration: Duration, text: String)
-    ) throws(SettingError) -> Duration {
-        let duration: GoDuration
-        do { duration = try GoDuration(parsing: text) } catch {
-            throw SettingError(flag, "takes a duration such as \(example): \(error)")
-        }
-        guard duration.duration >= min.duration else { throw SettingError(flag, "takes \(min.text) at least") }
-        return duration.duration
-    }
-
     private func autoscalers() throws(SettingError) -> AutoscalerSettings {
         let prefix = "--horizontal-pod-autoscaler-"
         func period(_ text: String, _ name: String) throws(SettingError) -> Duration {
-            let duration = try Self.duration(text, prefix + name, example: "5m", min: (.zero, "0s"))
+            let duration = try Duration(flag: prefix + name, text, example: "5m", minimum: .atLeast(.zero, text: "0s"))
             // Each autoscaler keeps its recommendations for the whole window.
             guard duration <= .seconds(24 * 3600) else { throw SettingError(prefix + name, "takes 24h at most") }
             return duration

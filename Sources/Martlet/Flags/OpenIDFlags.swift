@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import OpenIDConnect
 import PKI

@@ -1,6 +1,7 @@
 import Audit
 import AuditBackends
 import Authentication
+import CommandSupport
 import Controllers
 import ControlPlane
 import Glibc
@@ -219,24 +220,10 @@ extension Settings {
         }
     }
 
-    /// Parses a duration such as `5m0s`; nil for a flag that is not set.
-    static func duration(_ text: String?, flag: String) throws(SettingError) -> Duration? {
-        guard let text else { return nil }
-        return try interval(text, flag: flag) ?? .zero
-    }
-
-    /// Parses a duration such as `5m0s`; nil for 0.
-    private static func interval(
-        _ text: String, flag: String
-    ) throws(SettingError) -> Duration? {
-        let duration: GoDuration
-        do { duration = try GoDuration(parsing: text) } catch {
-            throw SettingError(flag, "takes a duration such as 5m: \(error)")
-        }
-        guard duration.nanoseconds >= 0 else {
-            throw SettingError(flag, "takes no negative duration")
-        }
-        return duration.nanoseconds == 0 ? nil : duration.duration
+    /// Returns nil for 0.
+    private static func interval(_ text: String, flag: String) throws(SettingError) -> Duration? {
+        let duration = try Duration(flag: flag, text)
+        return duration == .zero ? nil : duration
     }
 
     /// Returns the absolute path of a directory, and creates it if it does not exist.

@@ -1,4 +1,5 @@
 import AuthorizationWebhooks
+import CommandSupport
 import ControlPlane
 import KubeClient
 import Posix
@@ -9,7 +10,7 @@ import Wire
 extension Settings {
     /// Reads the flags of kube-apiserver that mostly installers set.
     mutating func readInstallerFlags(_ serve: Serve) throws(SettingError) {
-        requestTimeout = try Self.duration(serve.requests.requestTimeout, flag: "--request-timeout") ?? .zero
+        requestTimeout = try Duration(flag: "--request-timeout", serve.requests.requestTimeout)
         guard requestTimeout > .zero else {
             throw SettingError("--request-timeout", "takes a positive duration")
         }
@@ -18,7 +19,7 @@ extension Settings {
         }
         self.recipeUse = recipeUse
         shutdownDelay =
-            try Self.duration(serve.general.shutdownDelayDuration, flag: "--shutdown-delay-duration") ?? .zero
+            try Duration(flag: "--shutdown-delay-duration", serve.general.shutdownDelayDuration)
         guard ["lease", "master-count", "none"].contains(serve.network.endpointReconcilerType) else {
             throw SettingError("--endpoint-reconciler-type", "takes lease, master-count or none")
         }
@@ -51,8 +52,8 @@ extension ServerFlags.AuthenticationFlags {
         guard ["v1", "v1beta1"].contains(authenticationTokenWebhookVersion) else {
             throw SettingError("--authentication-token-webhook-version", "takes v1 or v1beta1")
         }
-        let lifetime = try Settings.duration(
-            authenticationTokenWebhookCacheTtl, flag: "--authentication-token-webhook-cache-ttl")
+        let lifetime = try Duration(
+            flag: "--authentication-token-webhook-cache-ttl", ifSet: authenticationTokenWebhookCacheTtl)
         do {
             return try TokenWebhook(
                 Kubeconfig(path: path), version: authenticationTokenWebhookVersion, audiences: audiences,

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authorization
+import CommandSupport
 import Controllers
 import ControlPlane
 import Kubernetes

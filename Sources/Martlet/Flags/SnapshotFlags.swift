@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import CommandSupport
 import ControlPlane
 import Glibc
 import Posix
@@ -27,7 +28,7 @@ struct SnapshotFlags: ParsableArguments {
 
     /// Returns nil without a schedule. A directory that cannot be written does not keep the cluster from starting.
     func schedule(dataDirectory: String) throws(SettingError) -> SnapshotSchedule? {
-        guard let interval = try Settings.duration(snapshotInterval, flag: "--snapshot-interval") else {
+        guard let interval = try Duration(flag: "--snapshot-interval", ifSet: snapshotInterval) else {
             guard snapshotDir == nil, snapshotRetention == nil, snapshotHook == nil, snapshotHookTimeout == nil else {
                 throw SettingError(
                     "--snapshot-interval", "is needed with the other snapshot flags: set it to 1h, for example")
@@ -54,7 +55,7 @@ struct SnapshotFlags: ParsableArguments {
     }
 
     private func hook() throws(SettingError) -> SnapshotHook? {
-        let timeout = try Settings.duration(snapshotHookTimeout, flag: "--snapshot-hook-timeout")
+        let timeout = try Duration(flag: "--snapshot-hook-timeout", ifSet: snapshotHookTimeout)
         guard let program = snapshotHook.map(Files.absolute) else {
             guard timeout == nil else { throw SettingError("--snapshot-hook-timeout", "needs --snapshot-hook") }
             return nil

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authentication
+import CommandSupport
 import ControlPlane
 import Wire
 
@@ -16,12 +17,9 @@ struct TokenLifetimeFlags: ParsableArguments {
     /// - Throws: ``SettingError`` naming the flag.
     func lifetime() throws(SettingError) -> TokenLifetime {
         let flag = "--service-account-max-token-expiration"
-        let duration: GoDuration
-        do { duration = try GoDuration(parsing: serviceAccountMaxTokenExpiration) } catch {
-            throw SettingError(flag, "takes a duration such as 24h: \(error)")
-        }
-        let seconds = Int(duration.duration.components.seconds)
-        guard duration.nanoseconds == 0 || (duration.nanoseconds > 0 && (3600...1 << 32).contains(seconds)) else {
+        let duration = try Duration(flag: flag, serviceAccountMaxTokenExpiration, example: "24h", minimum: .unlimited)
+        let seconds = Int(duration.components.seconds)
+        guard duration == .zero || (3600...1 << 32).contains(seconds) else {
             throw SettingError(flag, "takes 0, or 1 hour to 2^32 seconds")
         }
         return TokenLifetime(

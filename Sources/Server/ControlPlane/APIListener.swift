@@ -1,6 +1,7 @@
 import API
 import APIClient
 import BuiltInObjects
+import CommandSupport
 import HTTPAdapter
 import Joining
 import KubeClient

@@ -6,6 +6,7 @@ import Authentication
 import Authorization
 import AuthorizationWebhooks
 import Backups
+import CommandSupport
 import Logging
 import Monitoring
 import OpenIDConnect

@@ -1,3 +1,4 @@
+import CommandSupport
 import FoundationEssentials
 import Glibc
 import Posix
@@ -17,13 +18,17 @@ enum Kustomize {
                     of: command + [Files.absolute(path)],
                     environment: ProcessInfo.processInfo.environment.map { "\($0)=\($1)" }, readsInput: false,
                     bytesMax: Documents.fileBytesMax, timeout: timeout)
-                guard status == 0 else { throw Failure(.data, "\(path): \(command[0]) exited with status \(status)") }
+                guard status == 0 else {
+                    throw CommandError(.data, "\(path): \(command[0]) exited with status \(status)")
+                }
                 return output
             } catch let error as FileError {
                 // A directory on the PATH that cannot be searched gives EACCES.
-                guard error.code == ENOENT || error.code == EACCES else { throw Failure(.noInput, "\(path): \(error)") }
+                guard error.code == ENOENT || error.code == EACCES else {
+                    throw CommandError(.noInput, "\(path): \(error)")
+                }
             }
         }
-        throw Failure(.noInput, "\(path) is a kustomization: put kustomize or kubectl on the PATH")
+        throw CommandError(.noInput, "\(path) is a kustomization: put kustomize or kubectl on the PATH")
     }
 }

@@ -1,4 +1,5 @@
 import APIErrors
+import CommandSupport
 import Manifests
 import Wire
 
@@ -13,7 +14,7 @@ extension Manifest.Origin {
     var documentPlace: String { line.map { "\(file): document \(number), line \($0)" } ?? place }
 }
 
-extension Failure {
+extension CommandError {
     init(_ problem: ManifestProblem, at place: String) {
         let advice: String = problem.suggestion.map { " (\($0))" } ?? ""
         if case .syntax(let failure?) = problem.cause {

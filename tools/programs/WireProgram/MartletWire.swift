@@ -1,5 +1,6 @@
 import ArgumentParser
 import BuildInfo
+import CommandSupport
 import KubeClient
 import Manifests
 import Posix
@@ -44,8 +45,7 @@ public struct MartletWire: AsyncParsableCommand {
     /// Runs the program.
     public static func run(_ words: [String]) async {
         if let hint = CommandHint.message(for: words, of: Self.self) {
-            LogOutput.writeLine("\(name): \(hint)")
-            ProcessEnd.now(status: Failure.Code.usage.rawValue)
+            CommandError(.usage, "\(name): \(hint)").exit()
         }
         await main(words)
     }
@@ -59,39 +59,20 @@ public struct MartletWire: AsyncParsableCommand {
 
 extension KubeconfigOptions {
     func loaded() async throws -> Kubeconfig {
-        do throws(KubeconfigError) { return try await load() } catch { throw Failure(.usage, "\(error)") }
-    }
-}
-
-/// A failure with its exit code.
-struct Failure: Error, CustomStringConvertible {
-    enum Code: Int32 {
-        case usage = 64
-        case data = 65
-        case noInput = 66
-        case unavailable = 69
-        case cannotCreate = 73
-    }
-
-    let code: Code
-    let description: String
-
-    init(_ code: Code, _ description: String) {
-        self.code = code
-        self.description = description
+        do throws(KubeconfigError) { return try await load() } catch { throw CommandError(.usage, "\(error)") }
     }
 }
 
 extension ParsableCommand {
-    /// Runs `body`. A failure is printed as one line, and its code becomes the exit code.
+    /// Runs `body`. A failure is printed as one line, and its status becomes the exit code.
     func reporting(as program: String = MartletWire.name, _ body: () throws -> Void) throws {
         do {
             try body()
-        } catch let failure as Failure {
+        } catch let failure as CommandError {
             LogOutput.writeLine("\(program): \(failure)")
-            throw ExitCode(failure.code.rawValue)
+            throw ExitCode(failure.status.rawValue)
         } catch let error as InputError {
-            try reporting(as: program) { throw Failure(error.isUnreadable ? .noInput : .data, error.description) }
+            try reporting(as: program) { throw CommandError(error.isUnreadable ? .noInput : .data, error.description) }
         } catch let code as ExitCode {
             throw code
         } catch {

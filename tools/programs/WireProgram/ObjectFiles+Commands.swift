@@ -1,3 +1,4 @@
+import CommandSupport
 import Manifests
 import Posix
 
@@ -15,7 +16,7 @@ extension ObjectFiles {
             }
             return problem == nil
         }
-        if let problem { throw Failure(.data, "\(problem) into this command") }
+        if let problem { throw CommandError(.data, "\(problem) into this command") }
         return files
     }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import OfflineValidation
 import Posix
 import Wire
@@ -37,7 +38,7 @@ struct TextOutput: ParsableArguments {
     /// - Parameter indentsJSON: False for one object per line.
     func writer(indentsJSON: Bool = true) throws -> TextWriter {
         if let format, let other = output.format, format != other {
-            throw Failure(.usage, "--\(format) conflicts with -o \(other); a file of that name is -o ./\(other)")
+            throw CommandError(.usage, "--\(format) conflicts with -o \(other); a file of that name is -o ./\(other)")
         }
         return TextWriter(
             format: format ?? output.format ?? .yaml, path: output.format == nil ? output.path : "-",

@@ -1,3 +1,4 @@
+import CommandSupport
 import Glibc
 import Posix
 
@@ -26,7 +27,7 @@ enum OutputFile {
         guard status.st_mode & S_IFMT == S_IFREG else { return false }
         guard status.st_mode & 0o077 == 0 || fchmod(descriptor, status.st_mode & 0o700) == 0 else {
             let reason: String = FileError("change", name).reason
-            throw Failure(.cannotCreate, "cannot make \(name) private (\(reason)): use a new file or a pipe")
+            throw CommandError(.cannotCreate, "cannot make \(name) private (\(reason)): use a new file or a pipe")
         }
         return true
     }
@@ -35,9 +36,9 @@ enum OutputFile {
         do { try Files.append(bytes, to: descriptor, name) } catch { throw failure(error) }
     }
 
-    private static func cannotWrite(_ name: String) -> Failure { failure(FileError("write", name)) }
+    private static func cannotWrite(_ name: String) -> CommandError { failure(FileError("write", name)) }
 
-    private static func failure(_ error: FileError) -> Failure {
-        Failure(.cannotCreate, "cannot write \(error.path): \(error.reason)")
+    private static func failure(_ error: FileError) -> CommandError {
+        CommandError(.cannotCreate, "cannot write \(error.path): \(error.reason)")
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import OfflineValidation
 import Repositories
 
@@ -43,7 +44,7 @@ struct RepositoryFlags: ParsableArguments {
         var settings = Validator.Settings()
         settings.namespace = namespace
         guard settings.setNodePorts(serviceNodePortRange) else {
-            throw Failure(.usage, "--service-node-port-range: write a range such as 30000-32767")
+            throw CommandError(.usage, "--service-node-port-range: write a range such as 30000-32767")
         }
         do {
             settings.target = try Target(
@@ -51,15 +52,15 @@ struct RepositoryFlags: ParsableArguments {
                 featureGates: (file.featureGates + featureGates).joined(separator: ","))
         } catch {
             let isFromFile: Bool = kubernetesVersion == nil && featureGates.isEmpty
-            throw Failure(.usage, isFromFile ? "\(config ?? RepositorySettings.fileName): \(error)" : "\(error)")
+            throw CommandError(.usage, isFromFile ? "\(config ?? RepositorySettings.fileName): \(error)" : "\(error)")
         }
         return settings
     }
 }
 
-extension Failure {
+extension CommandError {
     init(_ error: RepositoryError) {
-        let code: Code =
+        let status: Status =
             switch error.cause {
             case .settings: .usage
             case .invalidInput: .data
@@ -67,6 +68,6 @@ extension Failure {
             case .unreachable: .unavailable
             case .unwritable: .cannotCreate
             }
-        self.init(code, error.description)
+        self.init(status, error.description)
     }
 }

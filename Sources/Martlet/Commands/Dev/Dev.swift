@@ -1,5 +1,6 @@
 import API
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Glibc
 import Logging
@@ -89,7 +90,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
                 throw error
             }
             try Files.removeDirectory(directory)
-        } catch { throw error is ExitCode ? error : ExitReason(error) }
+        } catch { throw error is ExitCode ? error : CommandError.endingServer(error) }
         throw ExitCode(status)
     }
 

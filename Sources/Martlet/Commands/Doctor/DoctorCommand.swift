@@ -1,5 +1,6 @@
 import APIClient
 import ArgumentParser
+import CommandSupport
 import Doctor
 import Glibc
 import KubeClient

@@ -1,5 +1,6 @@
 import API
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Discovery
 import Glibc
@@ -67,7 +68,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
                 serve.dataDir = made.path
                 directory = made
             }
-        } catch { throw ExitReason(error) }
+        } catch { throw CommandError.endingServer(error) }
         let authorities = [
             flags.authentication.clientCaFile, flags.frontProxy.requestheaderClientCaFile,
             serve.flags.serving.tlsCertFile,

@@ -1,4 +1,5 @@
 import APIClient
+import CommandSupport
 import ControlPlane
 import Discovery
 import KubeClient

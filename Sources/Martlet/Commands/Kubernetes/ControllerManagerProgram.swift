@@ -1,5 +1,6 @@
 import APIClient
 import ArgumentParser
+import CommandSupport
 import Controllers
 import ControlPlane
 import Glibc
@@ -44,7 +45,7 @@ struct ControllerManagerProgram: AsyncParsableCommand {
                     logger: Logger(label: "controllers"), settings: settings
                 ).run()
             }
-        } catch { throw ExitReason(error) }
+        } catch { throw CommandError.endingServer(error) }
     }
 
     func settings(_ features: Features) throws(SettingError) -> ControllerSettings {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import FoundationEssentials
 import Glibc
@@ -38,7 +39,7 @@ struct EtcdProgram: AsyncParsableCommand {
             GoCommandLine.logIgnored()
             await signals.wait()
             await server.shutdown(grace: .seconds(1))
-        } catch { throw ExitReason(error) }
+        } catch { throw CommandError.endingServer(error) }
     }
 
     private struct Handler: RequestHandler {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Logging
 import Moves
@@ -47,6 +48,6 @@ struct SchedulerProgram: AsyncParsableCommand {
                     logger: Logger(label: "scheduler"), metrics: metrics
                 ).run()
             }
-        } catch { throw ExitReason(error) }
+        } catch { throw CommandError.endingServer(error) }
     }
 }

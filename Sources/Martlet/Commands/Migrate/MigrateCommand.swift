@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Etcd
 import Posix
@@ -136,11 +137,6 @@ private enum Listing {
         }
         // Keys in etcd may have any bytes.
         let lines: [[String]] = [names.map { $0.uppercased() }] + rows.map { $0.map(\.printable) }
-        let widths: [Int] = names.indices.map { column in lines.map { $0[column].count }.max() ?? 0 }
-        for line in lines {
-            var text: String = zip(line, widths).map { $0 + String(repeating: " ", count: $1 - $0.count + 3) }.joined()
-            while text.last == " " { text.removeLast() }
-            Swift.print(text)
-        }
+        for line in TextTable.trimmedLines(lines, gap: 3) { Swift.print(line) }
     }
 }

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Glibc
 import KubeClient
@@ -47,8 +48,8 @@ struct MoveFlags: ParsableArguments {
 
     func settings() throws -> MoveSettings {
         var settings = MoveSettings()
-        settings.probation = try Duration(flag: "--probation", probation)
-        settings.timeout = try Duration(flag: "--timeout", timeout)
+        settings.probation = try Duration(validating: "--probation", probation)
+        settings.timeout = try Duration(validating: "--timeout", timeout)
         if settings.timeout == .zero { settings.timeout = nil }
         settings.isDryRun = dryRun
         return settings
@@ -69,7 +70,7 @@ struct MoveFlags: ParsableArguments {
         } catch {
             await client.shutdown()
             let message: String = error.details?.causes.first?.message ?? error.message
-            throw StoreCommandError(description: "\(config.authority): \(message)")
+            throw CommandError("\(config.authority): \(message)")
         }
         await client.shutdown()
         for line in text.result(report, outcome) { terminal.say(line) }

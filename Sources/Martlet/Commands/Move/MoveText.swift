@@ -1,3 +1,4 @@
+import CommandSupport
 import ControlPlane
 import Kubernetes
 import Moves
@@ -109,7 +110,7 @@ struct MoveText: Sendable {
         let shown: ArraySlice<[String]> = rows.prefix(listsAll ? .max : Self.shownMax)
         let rest: [String] =
             shown.count < rows.count ? ["and \(rows.count - shown.count) more (--moves lists all)"] : []
-        return AdviceText.table([head] + shown, indent: "") + rest
+        return TextTable.trimmedLines([head] + shown) + rest
     }
 }
 

@@ -1,3 +1,4 @@
+import CommandSupport
 import Kubernetes
 import Scheduler
 import SchedulerEngine
@@ -97,7 +98,7 @@ struct AdviceText {
         for case (let name, let check?) in checks {
             rows.append([name, check.survivesBefore ? "yes" : "no", check.survives ? "yes" : "no: \(check.message)"])
         }
-        return Self.table(rows, indent: "")
+        return TextTable.trimmedLines(rows)
     }
 
     /// Rounds to two decimals, unless the whole cluster costs less than 1.
@@ -120,7 +121,7 @@ struct AdviceText {
         // A table whose columns are equal compares nothing.
         let shown: [[[String]]] = tables.filter { $0.rows.contains { Set($0.dropFirst()).count > 1 } }
             .map { [[$0.title, "NOW"] + names] + $0.rows + $0.footer }
-        return Self.table(Array(shown.joined(separator: [blank])), indent: "")
+        return TextTable.trimmedLines(Array(shown.joined(separator: [blank])))
     }
 
     private func figures(_ results: [MartletSchedulingV1.SimulationSummary], withUtilization: Bool) -> [[String]] {
@@ -203,7 +204,7 @@ struct AdviceText {
         let rows: [[String]] = groups.map {
             ["\($0.value.count)", $0.key, "\($0.value[0].name): \($0.value[0].message)"]
         }
-        return [title] + Self.table([["NODES", "REASON", "EXAMPLE"]] + rows)
+        return [title] + TextTable.trimmedLines([["NODES", "REASON", "EXAMPLE"]] + rows, indent: "  ")
     }
 
     private var moves: [String] {
@@ -257,19 +258,12 @@ struct AdviceText {
 
     private func list(_ title: String, _ head: [String], _ rows: [[String]]) -> [String] {
         guard !rows.isEmpty else { return [] }
-        return [title] + Self.table([head] + rows.prefix(listsAll ? .max : Self.shownMax)) + rest(of: rows.count)
+        return [title] + TextTable.trimmedLines([head] + rows.prefix(listsAll ? .max : Self.shownMax), indent: "  ")
+            + rest(of: rows.count)
     }
 
     private func rest(of count: Int) -> [String] {
         listsAll || count <= Self.shownMax ? [] : ["  and \(count - Self.shownMax) more (--moves lists all)"]
-    }
-
-    static func table(_ rows: [[String]], indent: String = "  ") -> [String] {
-        TextTable.lines(rows).map { line in
-            var text: String = indent + line
-            while text.last == " " { text.removeLast() }
-            return text
-        }
     }
 
     // MARK: One pod
@@ -293,7 +287,7 @@ struct AdviceText {
         }
         let head: [String] = ["NODES", "RESULT", "BEST OF THEM", "IT NEEDS"]
         return lines + [""]
-            + table([head] + rows.map { ["\($0.count)", $0.result, $0.node.name, $0.node.change] }, indent: "")
+            + TextTable.trimmedLines([head] + rows.map { ["\($0.count)", $0.result, $0.node.name, $0.node.change] })
     }
 }
 

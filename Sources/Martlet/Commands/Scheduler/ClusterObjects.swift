@@ -1,6 +1,7 @@
 import APIClient
 import Backups
 import APIErrors
+import CommandSupport
 import ControlPlane
 import Glibc
 import KubeClient
@@ -60,7 +61,7 @@ struct ClusterObjects {
             await client.shutdown()
             Progress.clear()
             let remedy: String = error.code == 403 ? "; use a kubeconfig that may list nodes and all pods" : ""
-            throw StoreCommandError(description: "\(source): \(error.message)\(remedy)")
+            throw CommandError("\(source): \(error.message)\(remedy)")
         }
         await client.shutdown()
         objects = listing.objects
@@ -77,7 +78,7 @@ struct ClusterObjects {
         where !objects.contains(where: { $0.type === type }) && (isDump || type === CoreV1.Node.messageType) {
             let remedy: String = isDump ? "; save them with: \(Self.dumpCommand)" : ""
             for gap in gaps { LogOutput.writeLine(gap) }
-            throw StoreCommandError(description: "\(source) has no \(type.resource?.name ?? type.kind)\(remedy)")
+            throw CommandError("\(source) has no \(type.resource?.name ?? type.kind)\(remedy)")
         }
     }
 
@@ -93,9 +94,9 @@ struct ClusterObjects {
                 }
             }
         } catch let problem as ManifestProblem {
-            throw StoreCommandError(
-                description: "\(problem.origin.fileAndLine): \(problem.message); save the cluster with: \(dumpCommand)")
-        } catch { throw StoreCommandError(description: "\(error)") }
+            throw CommandError(
+                "\(problem.origin.fileAndLine): \(problem.message); save the cluster with: \(dumpCommand)")
+        } catch { throw CommandError("\(error)") }
     }
 
     // MARK: Snapshots
@@ -134,7 +135,7 @@ struct ClusterObjects {
                     damage = damage ?? "\(path): \(key.text) cannot be read: \(error)"
                 }
             }
-            if let damage { throw StoreCommandError(description: damage) }
+            if let damage { throw CommandError(damage) }
         }
     }
 }

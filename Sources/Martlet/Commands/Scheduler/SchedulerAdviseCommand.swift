@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import KubeClient
 import Kubernetes
@@ -123,7 +124,7 @@ extension SchedulerCommand {
             }
             return Task.detached {
                 do throws(APIError) { return try simulator.simulate(spec, assumingRemedies: assumingRemedies) } catch {
-                    throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message)
+                    throw CommandError(error.details?.causes.first?.message ?? error.message)
                 }
             }
         }
@@ -146,8 +147,8 @@ extension SchedulerCommand {
             let parts: [String] = pod.split(separator: "/", maxSplits: 1).map(String.init)
             let name: PodName = parts.count == 2 ? PodName(parts[0], parts[1]) : PodName("default", pod)
             guard let status = stored.explain(namespace: name.namespace, name: name.name) else {
-                throw StoreCommandError(
-                    description: "\(source) has no running or pending pod \(name): name it as NAMESPACE/NAME")
+                throw CommandError(
+                    "\(source) has no running or pending pod \(name): name it as NAMESPACE/NAME")
             }
             return json ? [status.tree.jsonText] : AdviceText.explanation(of: name, status)
         }

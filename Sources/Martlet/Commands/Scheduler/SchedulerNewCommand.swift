@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import CStrategyTemplates
 import Glibc
 import Posix
@@ -58,7 +59,7 @@ extension SchedulerCommand {
             let template = language == .rust ? strategy_rust : example.template
             guard unsafe mkdir(name, 0o777) == 0 else {
                 guard errno == EEXIST else { throw FileError("create the directory", name) }
-                throw StoreCommandError(description: "\(name) already exists; choose another name or remove it")
+                throw CommandError("\(name) already exists; choose another name or remove it")
             }
             try write(text(of: template, replacing: "\"example\"", with: "\"\(name)\""), to: source)
             try write(unsafe String(cString: strategy_template(strategy_header)), to: "martlet_scheduler.h")

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Kubernetes
 import Posix
@@ -49,7 +50,7 @@ extension SchedulerCommand {
                     $0.replaceRunning = true
                 }
                 do throws(APIError) { results.append(try cluster.simulate(spec)) } catch {
-                    throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message)
+                    throw CommandError(error.details?.causes.first?.message ?? error.message)
                 }
             }
             var output = LineOutput()

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Posix
 import Scheduler
@@ -35,16 +36,16 @@ extension SchedulerCommand {
                 strategy = try loader.loadContained(id, config: config)
                 others = try Self.comparisons(except: id, clock: clock)
             } catch {
-                throw StoreCommandError(description: error.reason)
+                throw CommandError(error.reason)
             }
             let trial = StrategyTrial(strategy, clock: clock)
             let report = trial.run()
             let second = report.failure == nil ? trial.run() : report
-            if let failure = second.failure { throw StoreCommandError(description: failure.reason) }
-            if report.placesNothing { throw StoreCommandError(description: PluginRefusal.placesNothing(id).reason) }
+            if let failure = second.failure { throw CommandError(failure.reason) }
+            if report.placesNothing { throw CommandError(PluginRefusal.placesNothing(id).reason) }
             guard second.nodes == report.nodes else {
-                throw StoreCommandError(
-                    description: "strategy \(id) does not decide the same again for the same nodes and pods")
+                throw CommandError(
+                    "strategy \(id) does not decide the same again for the same nodes and pods")
             }
             let columns = [(id, report.quality)] + others
             var output = LineOutput()
@@ -118,7 +119,7 @@ extension SchedulerCommand {
             let slash = path.lastIndex(of: "/")
             let name = slash.map { path[path.index(after: $0)...] } ?? path[...]
             guard name.hasPrefix("libmartlet-"), name.hasSuffix(".so") else {
-                throw StoreCommandError(description: "\(path): a strategy's library is called libmartlet-ID.so")
+                throw CommandError("\(path): a strategy's library is called libmartlet-ID.so")
             }
             let directory = slash.map { String(path[..<$0]) } ?? "."
             return (directory.isEmpty ? "/" : directory, String(name.dropFirst(11).dropLast(3)))

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Glibc
 import Logging
@@ -80,7 +81,7 @@ struct Serve: AsyncParsableCommand, ServingCommand {
             await ending.value
             ServiceManager.notify("STOPPING=1")
             await plane.stop()
-        } catch { throw ExitReason(error) }
+        } catch { throw CommandError.endingServer(error) }
     }
 
     private final class Readiness: Sendable {

@@ -1,9 +1,9 @@
 import APIErrors
 import ArgumentParser
-import ControlPlane
+import CommandSupport
 import KubeClient
 import Posix
-import SchedulerEngine
+import Settle
 import Transport
 import Wire
 
@@ -30,9 +30,6 @@ struct SettleCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Give up after this time.", valueName: "duration")) var timeout: String = "1m"
     @Flag(help: "Print the result as JSON.") var json: Bool = false
 
-    /// The text lists so many objects.
-    private static let shownMax: Int = 50
-
     func validate() throws {
         guard namespace != "" else { throw ValidationError("--namespace needs the name of a namespace") }
         let (quiet, timeout): (Duration, Duration) = try durations
@@ -41,44 +38,25 @@ struct SettleCommand: AsyncParsableCommand {
     }
 
     private var durations: (quiet: Duration, timeout: Duration) {
-        get throws { (try Duration(flag: "--for", quiet), try Duration(flag: "--timeout", timeout)) }
+        get throws { (try Duration(validating: "--for", quiet), try Duration(validating: "--timeout", timeout)) }
     }
 
     func run() async throws {
         let config: Kubeconfig = try await cluster.load()
         let client: HTTPAPIClient = try HTTPAPIClient(ofCommandWith: config)
         let (quiet, timeout): (Duration, Duration) = try durations
-        let result: RestObserver.Result
+        let result: RestReport
         do throws(APIError) {
             result = try await RestObserver(client: client, namespace: namespace, quiet: quiet).wait(timeout: timeout)
         } catch {
             await client.shutdown()
-            throw StoreCommandError(description: "\(config.authority): \(error.message)")
+            throw CommandError("\(config.authority): \(error.message)")
         }
         await client.shutdown()
         var output = LineOutput()
-        for line in json ? [jsonText(result)] : lines(result) { try output.line(line) }
+        let lines: [String] = json ? [result.json] : result.lines(quiet: self.quiet, timeout: self.timeout)
+        for line in lines { try output.line(line) }
         try output.flush()
         if !result.isAtRest { throw ExitCode.failure }
-    }
-
-    private func lines(_ result: RestObserver.Result) -> [String] {
-        let notes: [String] = result.unwatched.map { "Not watched: \($0)" }
-        guard !result.isAtRest else {
-            return notes + ["At rest: none of \(result.objectCount.counting("object")) has changed for \(quiet)."]
-        }
-        let rest: Int = result.changing.count - Self.shownMax
-        return notes + ["Not at rest for \(quiet) within \(timeout)."]
-            + result.changing.prefix(Self.shownMax).flatMap { [""] + $0.lines }
-            + (rest > 0 ? ["", "and \(rest) more (--json lists all)"] : [])
-    }
-
-    private func jsonText(_ result: RestObserver.Result) -> String {
-        var fields = JSONFields()
-        fields.add("atRest", result.isAtRest)
-        fields.add("objects", result.objectCount)
-        fields.add("changing", json: JSONFields.list(result.changing.map(\.json)))
-        fields.add("notWatched", json: JSONFields.list(result.unwatched.map(JSONFields.quoted)))
-        return fields.object
     }
 }

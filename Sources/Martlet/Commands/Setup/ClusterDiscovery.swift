@@ -1,9 +1,11 @@
 import APIClient
 import APIErrors
+import CommandSupport
 import Controllers
 import Encodings
 import KubeClient
 import Kubernetes
+import SetupNetwork
 import Wire
 
 /// Reads the cluster that a machine is to join. The token goes only to a server whose CA has one of the hashes.
@@ -19,7 +21,7 @@ struct ClusterDiscovery: Sendable {
         let offered: JoinCommand = try await request(cluster: "insecure-skip-tls-verify: true", Self.joinCommand)
         let pinned: [String] = offered.authorities.filter { hashes.contains($0.hash) }.map(\.pem)
         guard !pinned.isEmpty else {
-            throw SetupError(
+            throw CommandError(
                 "the CA of \(server.authority) has another hash: check the address, and copy the command again")
         }
         // Kubelets have certificates of this CA too, but not for this name.
@@ -59,15 +61,15 @@ struct ClusterDiscovery: Sendable {
         } catch let error as APIError {
             switch (error.code, user.isEmpty) {
             case (401, false):
-                throw SetupError("the token is invalid or has expired: create one with martlet token create")
+                throw CommandError("the token is invalid or has expired: create one with martlet token create")
             case (403, false):
-                throw SetupError(
+                throw CommandError(
                     "the cluster is not prepared for this command: run martlet setup again on its first machine, or "
                         + "apply share/martlet/setup/nodes.yaml with kubectl")
             case (401, true), (403, true), (404, _):
-                throw SetupError("\(server.authority) does not let nodes discover it: \(error.message)")
+                throw CommandError("\(server.authority) does not let nodes discover it: \(error.message)")
             default:
-                throw SetupError(
+                throw CommandError(
                     "\(server.authority) cannot be reached (\(error.message)): check the address, and that its firewall "
                         + "admits this machine to port \(server.port)")
             }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Glibc
 import KubeClient
@@ -88,7 +89,7 @@ struct SetupCommand: ParsableCommand {
         guard let token, !discoveryTokenCaCertHash.isEmpty else {
             throw SettingError("--join", "needs --token and --discovery-token-ca-cert-hash: \(source)")
         }
-        do throws(TokenError) { _ = try JoinToken(token) } catch {
+        do throws(CommandError) { _ = try JoinToken(token) } catch {
             throw SettingError("--token", "takes a token such as abcdef.0123456789abcdef: \(source)")
         }
         let hashes: [String] = discoveryTokenCaCertHash.flatMap {

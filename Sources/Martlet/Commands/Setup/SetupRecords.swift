@@ -1,4 +1,5 @@
 import Posix
+import SetupNetwork
 
 /// What earlier runs of `martlet setup` have recorded, one file for each fact.
 struct SetupRecords {
@@ -16,23 +17,11 @@ struct SetupRecords {
 
 extension SetupRecords {
     init(state: String, dataDirectory: String) throws(FileError) {
-        pods = try Self.lines(of: "\(state)/kept/cluster-cidr").first
-        services = try Self.lines(of: "\(state)/kept/service-cluster-ip-range").first
-        hasLoadBalancers = try Self.lines(of: "\(state)/kept/node-load-balancers") == ["true"]
+        pods = try Files.lines(of: "\(state)/kept/cluster-cidr").first
+        services = try Files.lines(of: "\(state)/kept/service-cluster-ip-range").first
+        hasLoadBalancers = try Files.lines(of: "\(state)/kept/node-load-balancers") == ["true"]
         hasData = Files.exists("\(dataDirectory)/admin.kubeconfig")
         hasNode = ["joined", "nodes"].contains { Files.exists("\(state)/changes/\($0)") }
         isJoined = Files.exists("\(state)/changes/joined")
-    }
-
-    /// Returns none if the file does not exist.
-    static func lines(of path: String) throws(FileError) -> [String] {
-        guard Files.exists(path) else { return [] }
-        return String(decoding: try Files.read(path), as: UTF8.self).split(separator: "\n").map(String.init)
-    }
-
-    /// Writes the file only if its lines change.
-    static func write(_ lines: [String], to path: String) throws(FileError) {
-        guard try Self.lines(of: path) != lines else { return }
-        try Files.write(Array(lines.map { $0 + "\n" }.joined().utf8), to: path)
     }
 }

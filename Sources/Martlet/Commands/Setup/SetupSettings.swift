@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Controllers
 import Posix
@@ -70,7 +71,7 @@ struct SetupSettings {
         guard problems.isEmpty else { return problems.map { "problem \($0)" } }
         var services: String?
         var pods: String = ""
-        do throws(SetupError) {
+        do throws(CommandError) {
             if !records.hasData || records.services != nil {
                 services = try range(
                     Self.serviceSetting, records.services, Self.serviceCandidates, networks,
@@ -108,7 +109,7 @@ struct SetupSettings {
     /// Returns the range of the setting, else the cluster's, else the first free one.
     private func range(
         _ name: String, _ recorded: String?, _ candidates: [String], _ networks: [IPv4Range], apartFrom other: String?
-    ) throws(SetupError) -> String {
+    ) throws(CommandError) -> String {
         if let range = values[name] ?? recorded {
             // A node has routes to its pods.
             guard !records.hasNode, let network = Self.overlap(of: range, with: networks) else { return range }
@@ -116,11 +117,11 @@ struct SetupSettings {
                 name == Self.serviceSetting && records.hasData
                 ? "change that network, or delete the cluster with martlet setup --remove --delete-data"
                 : "change \(name) in \(path)"
-            throw SetupError("\(range) overlaps this machine's network \(network): \(remedy)")
+            throw CommandError("\(range) overlaps this machine's network \(network): \(remedy)")
         }
         let taken: [IPv4Range] = networks + (other?.split(separator: ",").compactMap { IPv4Range($0) } ?? [])
         if let free = candidates.first(where: { Self.overlap(of: $0, with: taken) == nil }) { return free }
-        throw SetupError(
+        throw CommandError(
             "this machine has routes into all of \(candidates.joined(separator: " ")): set \(name) in \(path)")
     }
 

@@ -1,10 +1,12 @@
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import Controllers
 import Glibc
 import KubeClient
 import Kubernetes
 import Posix
+import SetupNetwork
 
 /// `martlet setup-step`: what the scripts of `martlet setup` leave to the binary. Only they use it.
 ///
@@ -41,9 +43,8 @@ struct SetupStep: ParsableCommand {
         func run() throws {
             let settings: SetupSettings = try locations.settings()
             guard settings.conflicts.isEmpty else {
-                LogOutput.writeLines(settings.conflicts.joined(separator: "\n"))
                 // As the server does for an invalid setting, so that systemd does not try again.
-                throw ExitCode(64)
+                throw CommandError(.usage, lines: settings.conflicts.flatMap(\.printableLines))
             }
             print(settings.flags.joined(separator: " "))
         }
@@ -88,11 +89,4 @@ struct SetupStep: ParsableCommand {
             ).run()
         }
     }
-}
-
-/// One sentence with the cause and the remedy.
-struct SetupError: Error, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) { self.description = description }
 }

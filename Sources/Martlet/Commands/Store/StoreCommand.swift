@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Glibc
 import KubeClient
 import Store
@@ -170,24 +171,20 @@ struct ServerOption: ParsableArguments {
             } else {
                 let body = try await response.body.collect(upTo: Self.answerBytesMax)
                 result = .failure(
-                    StoreCommandError(description: try StoreResponse(body)["message"]))
+                    CommandError(try StoreResponse(body)["message"]))
             }
         } catch let problem as LogProblem {
             result = .failure(problem)
-        } catch let error as StoreCommandError {
+        } catch let error as CommandError {
             result = .failure(error)
         } catch {
             result = .failure(
-                StoreCommandError(
-                    description: "\(config.host):\(config.port) gave no answer: \(error)"))
+                CommandError(
+                    "\(config.host):\(config.port) gave no answer: \(error)"))
         }
         await http.shutdown()
         return try result.get()
     }
-}
-
-struct StoreCommandError: Error, CustomStringConvertible {
-    let description: String
 }
 
 /// A JSON object from a server's response.

@@ -1,6 +1,7 @@
 import API
 import ArgumentParser
 import Backups
+import CommandSupport
 import ControlPlane
 import Encodings
 import PKI
@@ -58,7 +59,7 @@ extension StoreCommand {
                 if log { try printLog(contents, &output) } else { try printKeys(contents, encryption, &output) }
                 try output.flush()
             } catch let error as FileError {
-                throw StoreCommandError(description: "\(error)")
+                throw CommandError("\(error)")
             }
         }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import CommandSupport
 import ControlPlane
 import Etcd
 import Posix

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import CommandSupport
 import ControlPlane
 import Glibc
 import Joining
@@ -51,7 +52,7 @@ extension StoreCommand {
             do throws(FileError) { try Files.makeDirectory(dataDir) } catch {
                 throw SettingError("--data-dir", "\(error)")
             }
-            guard !Files.isDirectory(file) else { throw BackupError("\(file) is a directory: name a snapshot file") }
+            guard !Files.isDirectory(file) else { throw CommandError("\(file) is a directory: name a snapshot file") }
             let snapshot = try SnapshotFile.open(file, scratch: dataDir)
             let summary = try SnapshotSummary(snapshot)
             let made = try Restoration(
@@ -142,7 +143,7 @@ extension StoreCommand {
             }
             for line in Self.explanation(finding) { print(line) }
             guard yes || isWanted(finding) else {
-                throw StoreCommandError(description: "Nothing was changed")
+                throw CommandError("Nothing was changed")
             }
             let cluster = try recovery.run(skipping: bumpRevision)
             print("\(dataDir)/log: \(finding.shown) is the only member of cluster \(cluster) now")

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import CommandSupport
 import ControlPlane
 import Glibc
 import Posix
@@ -61,7 +62,7 @@ extension StoreCommand {
             if json, !yes { return print(report.fields(of: nil).object) }
             if !json { for line in report.explanation { print(line) } }
             guard yes || isWanted() else {
-                throw StoreCommandError(description: "Nothing was changed")
+                throw CommandError("Nothing was changed")
             }
             let made = try salvage.run(skipping: bumpRevision) { done, total in
                 if done < total { progress.report("\(done) of about \(total) keys") }

@@ -1,9 +1,11 @@
 import ArgumentParser
 import Backups
+import CommandSupport
 import ControlPlane
 import Posix
 import Store
 import Transport
+import Wire
 
 extension StoreCommand {
     /// `martlet store snapshot`: creates a backup of a running cluster.
@@ -55,8 +57,8 @@ extension StoreCommand {
         private func acceptStale() throws {
             let problem = "No majority of the members answers, so this member's data may be stale"
             guard allowStale, !Files.isFile(file) || SnapshotWriter.isStandardOutput(file) else {
-                throw StoreCommandError(
-                    description: "\(problem): use another member, or --allow-stale with the name of a new file")
+                throw CommandError(
+                    "\(problem): use another member, or --allow-stale with the name of a new file")
             }
             LogOutput.writeLine(problem)
         }
@@ -71,11 +73,11 @@ extension StoreCommand {
                     progress.report("\(writer.bytes >> 20) of \(announced >> 20) MiB")
                 }
             } catch let error as RequestBodyError {
-                throw StoreCommandError(
-                    description: "the server broke the snapshot off after \(writer.bytes) bytes "
+                throw CommandError(
+                    "the server broke the snapshot off after \(writer.bytes) bytes "
                         + "(\(error)): take it again, or from another member")
             } catch {
-                throw StoreCommandError(description: "\(error)")
+                throw CommandError("\(error)")
             }
         }
     }
@@ -210,4 +212,9 @@ extension LogProblem {
         fields.add("remedy", remedy)
         return fields
     }
+}
+
+extension Int64 {
+    /// Formats seconds since 1970 as a date and time in UTC.
+    fileprivate var asTime: String { Timestamp(seconds: self, nanoseconds: 0).rfc3339 }
 }

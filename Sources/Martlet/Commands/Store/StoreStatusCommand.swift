@@ -1,5 +1,6 @@
 import ArgumentParser
 import BuildInfo
+import CommandSupport
 import KubeClient
 import Transport
 import Wire

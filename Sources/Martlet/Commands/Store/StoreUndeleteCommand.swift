@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import CommandSupport
 import ControlPlane
 import KubeClient
 import Posix
@@ -62,11 +63,11 @@ extension StoreCommand {
                 try await undelete.run { left in progress.report("\(left) objects left") }
             } catch {
                 try show(undelete.outcomes)
-                throw BackupError("\(error). Run the command again to continue")
+                throw CommandError("\(error). Run the command again to continue")
             }
             try show(undelete.outcomes)
             guard undelete.isComplete else {
-                throw BackupError("Some objects are not back. Resolve the causes, and run the command again")
+                throw CommandError("Some objects are not back. Resolve the causes, and run the command again")
             }
         }
 

@@ -1,3 +1,4 @@
+import CommandSupport
 import ControlPlane
 import Posix
 
@@ -7,10 +8,6 @@ struct UntransferredObjects {
     enum Problem {
         case encrypted
         case undecodable(String)
-    }
-
-    struct Failure: Error, CustomStringConvertible {
-        let description: String
     }
 
     /// The objects that are named.
@@ -36,10 +33,10 @@ struct UntransferredObjects {
     ///   - outcome: What the command has not done.
     ///   - removal: The remedy for undecodable objects.
     /// - Throws: If there are such objects.
-    func check(outcome: String, removal: String) throws(Failure) {
+    func check(outcome: String, removal: String) throws(CommandError) {
         guard count > 0 else { return }
         let remedy = hasEncrypted ? "set \(EncryptionFile.flag) to a file with all keys of the cluster" : removal
-        throw Failure(
-            description: "\(count) \(count == 1 ? "object" : "objects") cannot be read, so \(outcome): \(remedy)")
+        throw CommandError(
+            "Error: \(count) \(count == 1 ? "object" : "objects") cannot be read, so \(outcome): \(remedy)")
     }
 }

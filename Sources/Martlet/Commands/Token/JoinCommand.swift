@@ -1,3 +1,4 @@
+import CommandSupport
 import ControlPlane
 import Encodings
 import KubeClient
@@ -17,13 +18,13 @@ struct JoinCommand: Equatable {
     let authorities: [Authority]
 
     /// - Parameter clusterInfo: The ConfigMap `kube-public/cluster-info`, which new nodes read too.
-    /// - Throws: ``TokenError`` if other machines can't reach the server that it names.
-    init(clusterInfo: CoreV1.ConfigMap) throws(TokenError) {
+    /// - Throws: ``CommandError`` if other machines can't reach the server that it names.
+    init(clusterInfo: CoreV1.ConfigMap) throws(CommandError) {
         let (url, authorities) = try Self.cluster(clusterInfo)
         let server: ServerURL
         do throws(KubeconfigError) { server = try ServerURL(url) } catch { throw Self.unreadable("\(error)") }
         guard AdvertisedAddress.isReachable(server.host) else {
-            throw TokenError(
+            throw CommandError(
                 """
                 nodes can't join: the server is reached from its own machine only, at \(server.authority). Start it with \
                 an address for others, as in: martlet serve --listen 0.0.0.0:6443
@@ -45,7 +46,7 @@ struct JoinCommand: Equatable {
     }
 
     /// Returns the URL of the server and its CAs in PEM.
-    private static func cluster(_ clusterInfo: CoreV1.ConfigMap) throws(TokenError) -> (String, [UInt8]) {
+    private static func cluster(_ clusterInfo: CoreV1.ConfigMap) throws(CommandError) -> (String, [UInt8]) {
         let kubeconfig: Value
         do throws(YAMLError) {
             kubeconfig = try Value(yaml: Array((clusterInfo.data["kubeconfig"] ?? "").utf8))
@@ -59,8 +60,8 @@ struct JoinCommand: Equatable {
         return (server, authorities)
     }
 
-    private static func unreadable(_ reason: String) -> TokenError {
-        TokenError("the kubeconfig in the ConfigMap kube-public/cluster-info can't be used: \(reason)")
+    private static func unreadable(_ reason: String) -> CommandError {
+        CommandError("the kubeconfig in the ConfigMap kube-public/cluster-info can't be used: \(reason)")
     }
 
     /// The words for a shell.

@@ -1,4 +1,5 @@
 import Authentication
+import CommandSupport
 import ControlPlane
 import Kubernetes
 import PKI
@@ -27,11 +28,11 @@ struct JoinToken: Equatable {
     private static let groupPattern = #"\Asystem:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]\z"#
     private static let (idLength, secretLength) = (6, 16)
 
-    /// - Throws: ``TokenError`` if the text is not of the form `ID.SECRET`.
-    init(_ text: String) throws(TokenError) {
+    /// - Throws: ``CommandError`` if the text is not of the form `ID.SECRET`.
+    init(_ text: String) throws(CommandError) {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2, Self.isID(parts[0]), Self.isPart(parts[1], count: Self.secretLength) else {
-            throw TokenError("the bootstrap token \(goQuoted(text)) was not of the form \(goQuoted(Self.pattern))")
+            throw CommandError("the bootstrap token \(goQuoted(text)) was not of the form \(goQuoted(Self.pattern))")
         }
         (id, secret) = (parts[0], parts[1])
     }
@@ -61,19 +62,19 @@ struct JoinToken: Equatable {
         return String(decoding: text.prefix(count), as: UTF8.self)
     }
 
-    /// - Throws: ``TokenError`` for usages and groups that no token can have.
-    func check() throws(TokenError) {
+    /// - Throws: ``CommandError`` for usages and groups that no token can have.
+    func check() throws(CommandError) {
         let unknown = usages.filter { !Self.allUsages.contains($0) }
         guard unknown.isEmpty else {
-            throw TokenError(
+            throw CommandError(
                 "invalid bootstrap token usage string: \(unknown.joined(separator: ",")), valid usage options: "
                     + Self.allUsages.reversed().joined(separator: ","))
         }
         guard groups.isEmpty || usages.contains("authentication") else {
-            throw TokenError(#"token groups cannot be specified unless --usages includes "authentication""#)
+            throw CommandError(#"token groups cannot be specified unless --usages includes "authentication""#)
         }
         for group in groups where !BootstrapToken.isAllowed(group: group) {
-            throw TokenError(
+            throw CommandError(
                 "bootstrap group \(goQuoted(group)) is invalid (must match \(Self.groupPattern))")
         }
     }
@@ -97,24 +98,24 @@ struct JoinToken: Equatable {
 
     private static let usagePrefix = "usage-bootstrap-"
 
-    /// - Throws: ``TokenError`` if the Secret has no token that a client could use.
-    init(_ stored: CoreV1.Secret) throws(TokenError) {
+    /// - Throws: ``CommandError`` if the Secret has no token that a client could use.
+    init(_ stored: CoreV1.Secret) throws(CommandError) {
         func text(_ key: String) -> String { String(decoding: stored.data[key] ?? [], as: UTF8.self) }
         let (name, id, secret) = (stored.metadata.name, text("token-id"), text("token-secret"))
-        guard !id.isEmpty else { throw TokenError("bootstrap Token Secret has no token-id data: \(name)") }
+        guard !id.isEmpty else { throw CommandError("bootstrap Token Secret has no token-id data: \(name)") }
         guard name == Self.secretName(id: id) else {
-            throw TokenError(
+            throw CommandError(
                 "bootstrap token name is not of the form 'bootstrap-token-(token-id)'. Actual: \(goQuoted(name)). "
                     + "Expected: \(goQuoted(Self.secretName(id: id)))")
         }
-        guard !secret.isEmpty else { throw TokenError("bootstrap Token Secret has no token-secret data: \(name)") }
-        do throws(TokenError) { try self.init("\(id).\(secret)") } catch {
-            throw TokenError("bootstrap Token Secret is invalid and couldn't be parsed: \(error)")
+        guard !secret.isEmpty else { throw CommandError("bootstrap Token Secret has no token-secret data: \(name)") }
+        do throws(CommandError) { try self.init("\(id).\(secret)") } catch {
+            throw CommandError("bootstrap Token Secret is invalid and couldn't be parsed: \(error)")
         }
         description = text("description")
         let expiration = text("expiration")
         do throws(TimestampError) { expiresAt = expiration.isEmpty ? nil : try Timestamp(parsing: expiration) } catch {
-            throw TokenError("can't parse expiration time of bootstrap token \(goQuoted(name)): \(error)")
+            throw CommandError("can't parse expiration time of bootstrap token \(goQuoted(name)): \(error)")
         }
         usages = stored.data.keys.filter { $0.hasPrefix(Self.usagePrefix) && text($0) == "true" }
             .map { String($0.dropFirst(Self.usagePrefix.count)) }.sorted()
@@ -165,11 +166,4 @@ struct JoinToken: Equatable {
             return "    \(JSONFields.quoted(name)): [\n\(words)\n    ]"
         }
     }
-}
-
-/// Why a bootstrap token can't be made, read or removed.
-struct TokenError: Error, Equatable, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) { self.description = description }
 }

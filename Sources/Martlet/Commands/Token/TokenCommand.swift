@@ -2,10 +2,12 @@ import APIClient
 import APIErrors
 import ArgumentParser
 import Authentication
+import CommandSupport
 import ControlPlane
 import KubeClient
 import Kubernetes
 import Posix
+import SetupNetwork
 import Wire
 
 /// `martlet token`: the tokens with which nodes join, as `kubeadm token` has them.
@@ -40,7 +42,7 @@ struct TokenCommand: AsyncParsableCommand {
             guard !printJoinCommand || !printSetupCommand else {
                 throw SettingError("--print-setup-command", "is not for --print-join-command")
             }
-            var token = try token.map { text throws(TokenError) in try JoinToken(text) } ?? .random()
+            var token = try token.map { text throws(CommandError) in try JoinToken(text) } ?? .random()
             token.description = description
             token.usages = Set(Self.words(usages)).sorted()
             token.groups = Self.words(groups)
@@ -64,7 +66,7 @@ struct TokenCommand: AsyncParsableCommand {
             }
             do throws(APIError) { _ = try await client.create(token.object) } catch {
                 guard error.isAlreadyExists else { throw error }
-                throw TokenError("a token with id \(goQuoted(token.id)) already exists")
+                throw CommandError("a token with id \(goQuoted(token.id)) already exists")
             }
             return text
         }
@@ -73,19 +75,15 @@ struct TokenCommand: AsyncParsableCommand {
         private func address(for command: JoinCommand, _ client: HTTPAPIClient) async throws -> String? {
             guard command.server.host == SetupSettings.endpoint else { return nil }
             guard let address = try await client.serverAddresses(port: command.server.port).first else {
-                throw TokenError("the Service kubernetes has no IPv4 endpoint for other machines: see martlet doctor")
+                throw CommandError("the Service kubernetes has no IPv4 endpoint for other machines: see martlet doctor")
             }
             return address
         }
 
         /// Nil for a token that never expires.
         private func lifetime() throws -> Duration? {
-            let lifetime: GoDuration
-            do throws(GoDurationError) { lifetime = try GoDuration(parsing: ttl) } catch {
-                throw SettingError("--ttl", "takes a duration such as 90m: \(error)")
-            }
-            guard lifetime.nanoseconds >= 0 else { throw SettingError("--ttl", "takes no negative duration") }
-            return lifetime.nanoseconds == 0 ? nil : lifetime.duration
+            let lifetime = try Duration(flag: "--ttl", ttl, example: "90m")
+            return lifetime == .zero ? nil : lifetime
         }
 
         private static func words(_ list: String) -> [String] { list.split(separator: ",").map(String.init) }
@@ -114,7 +112,7 @@ struct TokenCommand: AsyncParsableCommand {
             }
             var tokens: [JoinToken] = []
             for secret in secrets {
-                do throws(TokenError) { tokens.append(try JoinToken(secret)) } catch {
+                do throws(CommandError) { tokens.append(try JoinToken(secret)) } catch {
                     LogOutput.writeLine("\(error)")
                 }
             }
@@ -146,15 +144,15 @@ struct TokenCommand: AsyncParsableCommand {
             do throws(APIError) {
                 try await client.delete(CoreV1.Secret.self, namespace: BootstrapToken.namespace, name: name)
             } catch {
-                throw TokenError("failed to delete bootstrap token \(goQuoted(id)): \(error.message)")
+                throw CommandError("failed to delete bootstrap token \(goQuoted(id)): \(error.message)")
             }
             print("bootstrap token \(goQuoted(id)) deleted")
         }
 
-        private static func id(_ text: String) throws(TokenError) -> String {
+        private static func id(_ text: String) throws(CommandError) -> String {
             if JoinToken.isID(text) { return text }
-            do throws(TokenError) { return try JoinToken(text).id } catch {
-                throw TokenError(
+            do throws(CommandError) { return try JoinToken(text).id } catch {
+                throw CommandError(
                     "given token didn't match pattern \(goQuoted(JoinToken.pattern)) or \(goQuoted(JoinToken.idPattern))"
                 )
             }
@@ -165,12 +163,12 @@ struct TokenCommand: AsyncParsableCommand {
 extension ServerOption {
     /// Calls `body` with a client of the server.
     ///
-    /// - Throws: Errors of `body`; those of the API as ``TokenError`` with their message.
+    /// - Throws: Errors of `body`; those of the API as ``CommandError`` with their message.
     fileprivate func withClient<Result>(_ body: (HTTPAPIClient) async throws -> Result) async throws -> Result {
         let client = try HTTPAPIClient(try await config(), userAgent: "martlet")
         let result: Swift.Result<Result, any Error>
         do { result = .success(try await body(client)) } catch let error as APIError {
-            result = .failure(TokenError(error.message))
+            result = .failure(CommandError(error.message))
         } catch { result = .failure(error) }
         await client.shutdown()
         return try result.get()

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CNotices
+import CommandSupport
 import ControlPlane
 
 /// `martlet version`: without a flag, the same as `martlet --version`.

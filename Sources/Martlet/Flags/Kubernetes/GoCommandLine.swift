@@ -1,3 +1,4 @@
+import CommandSupport
 import Kubernetes
 import ControlPlane
 import Logging

@@ -1,5 +1,6 @@
 import APIClient
 import BuiltInObjects
+import CommandSupport
 import Glibc
 import Joining
 import Logging
@@ -66,11 +67,11 @@ extension Settings {
         options.disk = disk
         let hasOthers = settings.cluster.opensPeerPort
         options.onFatalError = { error in
-            let end = ExitReason(error)
-            Logger(label: "store").critical("\(end.message)")
+            let end = CommandError(ofServer: error)
+            Logger(label: "store").critical("\(end)")
             // Allows time for sending the request for a leadership transfer.
             if hasOthers { usleep(leadershipTransferMicroseconds) }
-            ProcessEnd.now(status: end.status)
+            ProcessEnd.now(status: end.status.rawValue)
         }
         options.onDamage = { Logger(label: "store").log(level: $0.isEmptyStart ? .notice : .error, "\($0.text)") }
         options.quotaBytes = { [quota = settings.storeQuota, path = settings.dataDirectory + "/log"] in

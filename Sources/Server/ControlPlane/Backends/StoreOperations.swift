@@ -2,6 +2,7 @@ import API
 import APIErrors
 import Authorization
 import Backups
+import CommandSupport
 import Joining
 import Peers
 import Posix

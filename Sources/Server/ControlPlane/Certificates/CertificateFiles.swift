@@ -1,3 +1,4 @@
+import CommandSupport
 import PKI
 import Posix
 import Transport

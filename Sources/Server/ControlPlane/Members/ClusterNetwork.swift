@@ -1,4 +1,5 @@
 import APIClient
+import CommandSupport
 import Glibc
 import Joining
 import Logging
@@ -120,9 +121,9 @@ struct ClusterNetwork: Sendable {
             ProcessEnd.now(status: 64)
         }
         options.onHalt = { halt in
-            let end = ExitReason(halt.refusal(member: me.name))
-            Logger(label: "store").critical("\(end.message)")
-            ProcessEnd.now(status: end.status)
+            let end = CommandError(ofServer: halt.refusal(member: me.name))
+            Logger(label: "store").critical("\(end)")
+            ProcessEnd.now(status: end.status.rawValue)
         }
         options.onLostEntries = { name in
             Logger(label: "store").error(

@@ -1,3 +1,4 @@
+import CommandSupport
 import Joining
 import Logging
 import Peers

@@ -1,4 +1,5 @@
 import APIClient
+import CommandSupport
 import Logging
 import Posix
 import Wire

@@ -1,6 +1,7 @@
 import APIClient
 import Authorization
 import AuthorizationWebhooks
+import CommandSupport
 import Logging
 import Monitoring
 import Posix

@@ -1,4 +1,5 @@
 import APIClient
+import CommandSupport
 import KeyManagement
 import Logging
 import Monitoring

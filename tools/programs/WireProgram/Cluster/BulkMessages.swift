@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import CommandSupport
 import GRPC
 import KubeClient
 import Kubernetes
@@ -112,6 +113,6 @@ extension GRPCClientCall {
             return try await GRPCClientCall(
                 configuration,
                 method: "/martlet.bulk.v1.Bulk/\(method)", userAgent: Cluster.userAgent)
-        } catch { throw Failure(.unavailable, "\(config.host):\(config.port): \(error.message)") }
+        } catch { throw CommandError(.unavailable, "\(config.host):\(config.port): \(error.message)") }
     }
 }

@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import CommandSupport
 import GRPC
 import KubeClient
 import Posix
@@ -71,7 +72,9 @@ extension Cluster {
             }
         } catch {
             await call.shutdown()
-            guard let status = error as? GRPCStatus else { throw error is Failure ? error : unreadable("a bulk read") }
+            guard let status = error as? GRPCStatus else {
+                throw error is CommandError ? error : unreadable("a bulk read")
+            }
             let code: Int = [.permissionDenied: 403, .resourceExhausted: 429, .unavailable: 503][status.code] ?? 500
             throw APIError(code: code, reason: .unknown, message: status.message)
         }

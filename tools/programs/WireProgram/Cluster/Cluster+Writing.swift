@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import CommandSupport
 import GRPC
 import KubeClient
 import Manifests
@@ -55,7 +56,7 @@ struct WriteOutcome: Sendable {
 
 /// A call of the bulk service has ended early. The objects without an outcome can be sent again.
 struct LostConnection: Error {
-    let failure: Failure
+    let failure: CommandError
     /// The objects that may have reached the server.
     let sentIDs: [Int]
 }
@@ -80,7 +81,8 @@ extension Cluster {
         if hasBulkService { return try await writeInBulk(writes, settings, receive) }
         let resources: [ObjectIdentity: Result<APIResource, APIError>] = try await resources(of: writes)
         guard !settings.isAtomic else {
-            throw Failure(.usage, "--atomic needs Martlet's bulk service, which \(kubeconfig.authority) does not have")
+            throw CommandError(
+                .usage, "--atomic needs Martlet's bulk service, which \(kubeconfig.authority) does not have")
         }
         var unsent: ArraySlice<Write> = writes[...]
         try await withThrowingTaskGroup(of: WriteOutcome.self) { group in
@@ -157,7 +159,7 @@ extension Cluster {
             // The connection can be used again after the end of the body.
             while try await response.body.next() != nil {}
         } catch {
-            guard error.code != 0 else { throw Failure(.unavailable, "\(kubeconfig.authority): \(error.message)") }
+            guard error.code != 0 else { throw CommandError(.unavailable, "\(kubeconfig.authority): \(error.message)") }
             outcome.reason = error.reason.rawValue
             outcome.message = error.message
             outcome.add(error.details)
@@ -189,7 +191,8 @@ extension Cluster {
         async throws
     {
         let call: GRPCClientCall
-        do { call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig) } catch let failure as Failure {
+        do { call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig) } catch let failure as CommandError
+        {
             throw LostConnection(failure: failure, sentIDs: [])
         }
         let batches: [[Write]] = settings.isAtomic ? [writes] : Self.batches(of: writes)
@@ -203,7 +206,7 @@ extension Cluster {
             await call.finish()
             return sentIDs
         }
-        var failure: Failure?
+        var failure: CommandError?
         var isLost: Bool = false
         do {
             // An atomic batch calls the webhooks of all its objects before its only result.
@@ -213,7 +216,7 @@ extension Cluster {
         } catch let status as GRPCStatus {
             let mayBeTooLarge: Bool = settings.isAtomic && status.code == .resourceExhausted
             let remedy: String = mayBeTooLarge ? "; if the input is too large, divide it or leave out --atomic" : ""
-            failure = Failure(.unavailable, "\(status.message) (\(status.code))\(remedy)")
+            failure = CommandError(.unavailable, "\(status.message) (\(status.code))\(remedy)")
             isLost = status.code == .unavailable
         } catch { failure = unreadable("a batch") }
         await call.cancel()

@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import CommandSupport
 import KubeClient
 import Transport
 import Wire
@@ -12,19 +13,19 @@ struct Cluster: Sendable {
 
     static let userAgent = "martlet-wire"
 
-    /// Runs `body` with a connection. An `APIError` that it throws becomes a ``Failure``.
+    /// Runs `body` with a connection. An `APIError` that it throws becomes a ``CommandError``.
     static func connect(to kubeconfig: Kubeconfig, _ body: (Cluster) async throws -> Void) async throws {
         let hasBulkService: Bool = try await BulkProbe.findsService(at: kubeconfig)
         let client: HTTPAPIClient
         do { client = try HTTPAPIClient(kubeconfig, userAgent: userAgent) } catch {
-            throw Failure(.usage, "--kubeconfig: \(error)")
+            throw CommandError(.usage, "--kubeconfig: \(error)")
         }
         do {
             try await body(Cluster(kubeconfig: kubeconfig, hasBulkService: hasBulkService, client: client))
         } catch {
             await client.shutdown()
             guard let error = error as? APIError else { throw error }
-            throw Failure(.unavailable, "\(kubeconfig.authority): \(error.message)")
+            throw CommandError(.unavailable, "\(kubeconfig.authority): \(error.message)")
         }
         await client.shutdown()
     }
@@ -34,8 +35,8 @@ struct Cluster: Sendable {
         return object
     }
 
-    func unreadable(_ what: String) -> Failure {
-        Failure(.unavailable, "\(kubeconfig.authority): the response for \(what) is not what an API server sends")
+    func unreadable(_ what: String) -> CommandError {
+        CommandError(.unavailable, "\(kubeconfig.authority): the response for \(what) is not what an API server sends")
     }
 }
 

@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import CommandSupport
 import Encodings
 import KubeClient
 import Manifests
@@ -115,6 +116,6 @@ struct Discovery {
         } else if !unavailable.isEmpty {
             advice = "these APIs do not respond: \(unavailable.map(\.apiVersion).joined(separator: ", "))"
         }
-        throw Failure(.usage, "the server has no resource \"\(text)\": \(advice)")
+        throw CommandError(.usage, "the server has no resource \"\(text)\": \(advice)")
     }
 }

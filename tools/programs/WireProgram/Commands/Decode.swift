@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Manifests
 import Posix
 import Wire
@@ -16,13 +17,13 @@ struct Decode: ParsableCommand {
             var writer = try output.writer()
             var files = ObjectFiles(for: .conversion)
             files.extensions.insert("bin")
-            var skipped: [Failure] = []
+            var skipped: [CommandError] = []
             for file in try files.plainFiles(at: input.paths) {
                 try files.read(file) { entry in
                     switch entry {
                     case .success(let manifest): try writer.append(json: json(of: manifest))
                     case .failure(let problem):
-                        let failure = Failure(problem, at: problem.origin.documentPlace)
+                        let failure = CommandError(problem, at: problem.origin.documentPlace)
                         if problem.sparesOthers { skipped.append(failure) } else { throw failure }
                     }
                 }
@@ -31,7 +32,9 @@ struct Decode: ParsableCommand {
             if writer.count > 0 { try writer.write() }
             for failure in skipped.dropLast() { LogOutput.writeLine("martlet-wire: \(failure.description)") }
             if let failure = skipped.last { throw failure }
-            if writer.count == 0 { throw Failure(.data, "\(InputFile.names(input.paths)): there is no object in it") }
+            if writer.count == 0 {
+                throw CommandError(.data, "\(InputFile.names(input.paths)): there is no object in it")
+            }
         }
     }
 
@@ -41,13 +44,13 @@ struct Decode: ParsableCommand {
         guard manifest.isProtobuf else { return manifest.bytes }
         let decoded: DecodedObject
         do { decoded = try ObjectCodec.decode(manifest.bytes, .protobuf) } catch {
-            throw Failure(.data, "\(place): \(error.explanation)")
+            throw CommandError(.data, "\(place): \(error.explanation)")
         }
         let (inspection, _) = Inspection.read(manifest.bytes, try Envelope(manifest.bytes).raw, as: decoded.object.type)
         if inspection.fields.contains(where: { $0.name == nil }) {
             LogOutput.writeLine(
                 "\(place): warning: fields that are not in the schema are left out; `inspect` shows them")
         }
-        do { return try manifest.json() } catch { throw Failure(.data, "\(place): \(error.explanation)") }
+        do { return try manifest.json() } catch { throw CommandError(.data, "\(place): \(error.explanation)") }
     }
 }

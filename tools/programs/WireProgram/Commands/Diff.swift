@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Manifests
 import Posix
 import Repositories
@@ -40,7 +41,7 @@ struct Diff: AsyncParsableCommand {
             try OutputFile.write(Array(report.rendered(as: format).utf8), to: "-")
             LogOutput.writeLine(report.summary)
             guard !report.hasFailed else {
-                throw Failure(
+                throw CommandError(
                     .data, "the comparison is incomplete: run `martlet validate`, and resolve what it reports")
             }
             hasChanges = report.hasChanges
@@ -53,18 +54,18 @@ struct Diff: AsyncParsableCommand {
             switch (base, previous) {
             case (let revision?, nil): .revision(revision)
             case (nil, let directory?): .directory(directory)
-            default: throw Failure(.usage, "name the earlier version with either --base or --previous")
+            default: throw CommandError(.usage, "name the earlier version with either --base or --previous")
             }
         let paths: [String] = paths.isEmpty ? ["."] : paths
         do {
             return try await RepositoryDiff.run(paths, against: earlier, try repository.options(for: paths))
         } catch let error as RepositoryError {
-            throw Failure(error)
+            throw CommandError(error)
         } catch let error as FileError {
             // The status 1 would mean that there are changes.
-            throw Failure(.noInput, "\(error)")
-        } catch  where !(error is Failure || error is InputError) {
-            throw Failure(.cannotCreate, "\(error)")
+            throw CommandError(.noInput, "\(error)")
+        } catch  where !(error is CommandError || error is InputError) {
+            throw CommandError(.cannotCreate, "\(error)")
         }
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Manifests
 import OfflineValidation
 import Posix
@@ -20,18 +21,18 @@ struct Encode: ParsableCommand {
     func run() throws {
         try reporting {
             guard output.format == nil else {
-                throw Failure(.usage, "-o names a file: use `decode --\(output.path)`, or -o ./\(output.path)")
+                throw CommandError(.usage, "-o names a file: use `decode --\(output.path)`, or -o ./\(output.path)")
             }
             var objects: [[UInt8]] = []
             var files = ObjectFiles(for: .conversion)
             for file in try files.plainFiles(at: input.paths) {
                 try files.read(file) { entry in
-                    objects.append(try encode(entry.mapError { Failure($0, at: $0.origin.documentPlace) }.get()))
+                    objects.append(try encode(entry.mapError { CommandError($0, at: $0.origin.documentPlace) }.get()))
                 }
             }
             files.reportSkipped()
             guard !objects.isEmpty else {
-                throw Failure(.data, "\(InputFile.names(input.paths)): there is no document in it")
+                throw CommandError(.data, "\(InputFile.names(input.paths)): there is no document in it")
             }
             let bytes = Frames.join(objects)
             try OutputFile.write(gzip ? try GzippedMessage.compress(bytes, level: 6) : bytes, to: output.path)
@@ -41,7 +42,7 @@ struct Encode: ParsableCommand {
     private func encode(_ manifest: Manifest) throws -> [UInt8] {
         guard !manifest.isProtobuf else { return manifest.bytes }
         guard !manifest.isEncrypted else {
-            throw Failure(.data, "\(manifest.origin.documentPlace): \(Manifest.encryptionProblem)")
+            throw CommandError(.data, "\(manifest.origin.documentPlace): \(Manifest.encryptionProblem)")
         }
         guard !manifest.identity.isCustom || Schema.kind(manifest.identity.apiVersion, manifest.identity.kind) != nil
         else {
@@ -50,13 +51,13 @@ struct Encode: ParsableCommand {
         }
         let read: DecodedObject
         do { read = try ObjectCodec.decode(manifest.bytes, .json) } catch {
-            throw Failure(
+            throw CommandError(
                 .data, "\(manifest.origin.documentPlace): \(error.explanation)\(malformedField(in: manifest))")
         }
         let duplicates: [String] = manifest.duplicateIssues
         try report(duplicates + read.issues.map(\.text).filter { !duplicates.contains($0) }, of: manifest)
         do { return try WrittenFields.encode(read, source: manifest.bytes) } catch {
-            throw Failure(.data, "\(manifest.origin.documentPlace): \(error)")
+            throw CommandError(.data, "\(manifest.origin.documentPlace): \(error)")
         }
     }
 
@@ -64,7 +65,7 @@ struct Encode: ParsableCommand {
         guard !issues.isEmpty else { return }
         let place: String = manifest.origin.documentPlace
         switch fieldValidation {
-        case .strict: throw Failure(.data, "\(place): \(issues.map(manifest.located).joined(separator: ", "))")
+        case .strict: throw CommandError(.data, "\(place): \(issues.map(manifest.located).joined(separator: ", "))")
         case .warn: for issue in issues { LogOutput.writeLine("\(place): warning: \(manifest.located(issue))") }
         case .ignore: break
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Manifests
 import Posix
 import Wire
@@ -24,26 +25,27 @@ struct Inspect: ParsableCommand {
                 }
             }
             files.reportSkipped()
-            if fileCount == 0 { throw Failure(.data, "\(InputFile.names(input.paths)): there is no object in it") }
+            if fileCount == 0 { throw CommandError(.data, "\(InputFile.names(input.paths)): there is no object in it") }
         }
     }
 
     private func show(_ bytes: [UInt8], _ name: String) throws {
         let places: [Frames.Part]
-        do { places = try Frames.split(bytes) } catch { throw Failure(.data, "\(name): \(error)") }
+        do { places = try Frames.split(bytes) } catch { throw CommandError(.data, "\(name): \(error)") }
         var lines: [String] = []
-        var failure: Failure?
+        var failure: CommandError?
         for place in places where failure == nil {
             if let label = place.label { lines.append(label) }
             switch place.content {
             case .envelope: failure = inspect(bytes, place.range, name, &lines)
             case .json:
                 guard Array(bytes[place.range]).jsonObject != nil else {
-                    throw Failure(.data, "\(name): byte \(place.range.lowerBound): neither protobuf nor a line of JSON")
+                    throw CommandError(
+                        .data, "\(name): byte \(place.range.lowerBound): neither protobuf nor a line of JSON")
                 }
                 lines.append("          JSON \(String(decoding: bytes[place.range], as: UTF8.self))")
             case .encrypted(let encryption): lines.append(encryption)
-            case .cutOff: failure = Failure(.data, "\(name): \(Frames.cutOff)")
+            case .cutOff: failure = CommandError(.data, "\(name): \(Frames.cutOff)")
             }
         }
         try OutputFile.write(Array((lines.map(\.printable).joined(separator: "\n") + "\n").utf8), to: "-")
@@ -53,7 +55,7 @@ struct Inspect: ParsableCommand {
     /// Adds the lines of an object, and returns its errors.
     private func inspect(
         _ bytes: [UInt8], _ place: Range<Int>, _ name: String, _ lines: inout [String]
-    ) -> Failure? {
+    ) -> CommandError? {
         let object = Array(bytes[place])
         do {
             let envelope = try Envelope(object)
@@ -67,9 +69,9 @@ struct Inspect: ParsableCommand {
             }
             let (inspection, error) = Inspection.read(object, envelope.raw, as: type)
             lines += inspection.fields.map { line($0, base: place.lowerBound) }
-            return error.map { Failure(.data, "\(name): \($0)") }
+            return error.map { CommandError(.data, "\(name): \($0)") }
         } catch {
-            return Failure(.data, "\(name): \(error)")
+            return CommandError(.data, "\(name): \(error)")
         }
     }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import KubeClient
 import Manifests
 import OfflineValidation
@@ -58,7 +59,7 @@ struct Submit: AsyncParsableCommand {
     private func read() async throws -> [Manifest] {
         var manifests: [Manifest] = []
         func add(_ entry: ManifestReader.Entry) throws {
-            var manifest: Manifest = try entry.mapError { Failure($0, at: $0.origin.place) }.get()
+            var manifest: Manifest = try entry.mapError { CommandError($0, at: $0.origin.place) }.get()
             // As in kubectl. For an apply, it is a precondition.
             if !apply { manifest = manifest.removingMetadata("resourceVersion") }
             if manifests.count >= Self.outlinesMax { manifest.outline = nil }
@@ -78,7 +79,9 @@ struct Submit: AsyncParsableCommand {
         }
         for file in try files.plainFiles(at: plainPaths) { try files.read(file, add) }
         files.reportSkipped()
-        guard !manifests.isEmpty else { throw Failure(.data, "there is no object in \(paths.joined(separator: ", "))") }
+        guard !manifests.isEmpty else {
+            throw CommandError(.data, "there is no object in \(paths.joined(separator: ", "))")
+        }
         guard apply else { return manifests }
         for file in Set(manifests.filter { !$0.hasWrittenFields }.map(\.origin.file)).sorted() {
             LogOutput.writeLine(
@@ -89,7 +92,7 @@ struct Submit: AsyncParsableCommand {
         return try manifests.map { manifest in
             var manifest = manifest
             do throws(DecodeError) { manifest.bytes = try manifest.json() } catch {
-                throw Failure(.data, "\(manifest.origin.place): \(error.explanation)")
+                throw CommandError(.data, "\(manifest.origin.place): \(error.explanation)")
             }
             return manifest
         }

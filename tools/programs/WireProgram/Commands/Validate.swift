@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import ArgumentParser
+import CommandSupport
 import Glibc
 import KubeClient
 import Kubernetes
@@ -66,9 +67,11 @@ struct Validate: AsyncParsableCommand {
         var hasErrors = false
         let isOfWire: Bool = ProcessArguments.all.first?.hasSuffix(MartletWire.name) == true
         try await reporting(as: isOfWire ? MartletWire.name : "martlet validate") {
-            guard !json || format ?? .json == .json else { throw Failure(.usage, "--json conflicts with --output") }
+            guard !json || format ?? .json == .json else {
+                throw CommandError(.usage, "--json conflicts with --output")
+            }
             let results: Results
-            do { results = try await check() } catch let error as RepositoryError { throw Failure(error) }
+            do { results = try await check() } catch let error as RepositoryError { throw CommandError(error) }
             let unchecked: Set<Rule> =
                 failOnUnchecked ? [.missingSchema, .notRendered, .notChecked, .uncheckedFile] : []
             let report = Report(
@@ -80,7 +83,8 @@ struct Validate: AsyncParsableCommand {
             LogOutput.writeLine(report.summary)
             hasErrors = report.hasErrors
             if !hasErrors, !changed, results.hasCheckedNothing(acceptsEmptyPaths: ignoreNonManifests) {
-                throw Failure(.data, "no object was checked: resolve the warnings, or name paths that have objects")
+                throw CommandError(
+                    .data, "no object was checked: resolve the warnings, or name paths that have objects")
             }
         }
         if hasErrors { throw ExitCode.failure }
@@ -89,12 +93,14 @@ struct Validate: AsyncParsableCommand {
     private func check() async throws -> Results {
         let given: [String] = input.given + morePaths
         guard !given.isEmpty || changed || isatty(STDIN_FILENO) == 0 else {
-            throw Failure(.usage, "name files or directories, as in `martlet validate .`")
+            throw CommandError(.usage, "name files or directories, as in `martlet validate .`")
         }
-        guard !changed || !given.contains("-") else { throw Failure(.usage, "--changed cannot read standard input") }
+        guard !changed || !given.contains("-") else {
+            throw CommandError(.usage, "--changed cannot read standard input")
+        }
         let paths: [String] = changed ? ["."] : given.isEmpty ? ["-"] : given
         guard !paths.contains("-") || !previous.contains("-") else {
-            throw Failure(.usage, "-f and --previous cannot both read standard input")
+            throw CommandError(.usage, "-f and --previous cannot both read standard input")
         }
         var options: RepositoryCheck.Options = try repository.options(for: paths)
         options.validation.fieldValidation = fieldValidation
@@ -105,7 +111,7 @@ struct Validate: AsyncParsableCommand {
         let results: Results = try await RepositoryCheck.run(paths, options)
         guard !results.isEmpty || ignoreNonManifests || changed else {
             let parts: [String] = ["there is no object in \(InputFile.names(paths))"] + results.omissions
-            throw Failure(.data, parts.joined(separator: "; "))
+            throw CommandError(.data, parts.joined(separator: "; "))
         }
         return results
     }
@@ -114,14 +120,14 @@ struct Validate: AsyncParsableCommand {
         let kubeconfig: Kubeconfig = try await cluster.loaded()
         let client: HTTPAPIClient
         do { client = try HTTPAPIClient(kubeconfig, userAgent: MartletWire.name) } catch {
-            throw Failure(.usage, "--kubeconfig: \(error)")
+            throw CommandError(.usage, "--kubeconfig: \(error)")
         }
         let objects: [Message]
         do {
             objects = try await client.list(ApiextensionsV1.CustomResourceDefinition.self).map(\.tree)
         } catch {
             await client.shutdown()
-            throw Failure(
+            throw CommandError(
                 .unavailable, "\(kubeconfig.authority): cannot list CustomResourceDefinitions: \(error.message)")
         }
         await client.shutdown()

@@ -1,3 +1,4 @@
+import CommandSupport
 import Manifests
 import OfflineValidation
 import Posix
@@ -88,12 +89,12 @@ struct Submission {
             for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages.flatMap(rounds(of:)) {
                 try await send(stage, by: write, progress)
             }
-        } catch let failure as Failure where failure.code == .unavailable {
+        } catch let failure as CommandError where failure.status == .unavailable {
             let done: Int = unsent.count { results[$0] != .unsent }
             let unknown: Int = doubtful.count { results[$0] == .unsent }
             var text: String = done == 0 ? "\(failure)" : "after \(done) of \(unsent.count) objects: \(failure)"
             if unknown > 0 { text += "; \(unknown) objects without a result may have been written" }
-            throw Failure(.unavailable, text)
+            throw CommandError(.unavailable, text)
         }
     }
 
@@ -153,7 +154,7 @@ struct Submission {
             } else if isLast {
                 if let lost { throw lost.failure }
                 guard later.count == left.count else {
-                    throw Failure(.unavailable, "the server has left objects without a result")
+                    throw CommandError(.unavailable, "the server has left objects without a result")
                 }
                 for outcome in later.values { record(outcome) }
                 return

@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import CommandSupport
 import ControlPlane
 import Controllers
 import Kubernetes
@@ -76,7 +77,7 @@ struct Twin {
         }
         let object: Message
         do { object = try ObjectCodec.decode(json, .json, default: definition.type(version: version)).object } catch {
-            throw StoreCommandError(description: "\(source): \(error.explanation)")
+            throw CommandError("\(source): \(error.explanation)")
         }
         try add(object)
     }
@@ -92,8 +93,8 @@ struct Twin {
         guard !metadata.name.isEmpty, Syntax.pathSegment(metadata.name).isEmpty,
             Syntax.pathSegment(metadata.namespace).isEmpty
         else {
-            throw StoreCommandError(
-                description: "\(source): a \(object.type.kind) has the invalid name \(metadata.name.quoted)")
+            throw CommandError(
+                "\(source): a \(object.type.kind) has the invalid name \(metadata.name.quoted)")
         }
         if resource.isNamespaced == metadata.namespace.isEmpty {
             metadata.namespace = resource.isNamespaced ? "default" : ""

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import ArgumentParser
+import CommandSupport
 import ControlPlane
 import KubeClient
 import Manifests
@@ -45,7 +46,7 @@ struct TwinSource: ParsableArguments {
         guard addedNodeCount > 0 || !twin.nodes.isEmpty else {
             let remedy: String = kubeconfig == nil ? "save them with `\(Self.dumpCommand)`, or add" : "add"
             for note in twin.notes { LogOutput.writeLine(note) }
-            throw StoreCommandError(description: "\(twin.source) has no nodes: \(remedy) some with --simulated-nodes")
+            throw CommandError("\(twin.source) has no nodes: \(remedy) some with --simulated-nodes")
         }
         try twin.complete()
         return twin
@@ -81,7 +82,7 @@ struct TwinSource: ParsableArguments {
             await client.shutdown()
             guard let error = error as? APIError else { throw error }
             let remedy: String = error.code == 403 ? "; use a kubeconfig that may list nodes and all pods" : ""
-            throw StoreCommandError(description: "\(twin.source): \(error.message)\(remedy)")
+            throw CommandError("\(twin.source): \(error.message)\(remedy)")
         }
         await client.shutdown()
         return twin

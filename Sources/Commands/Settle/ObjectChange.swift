@@ -1,5 +1,5 @@
 import APIClient
-import ControlPlane
+import CommandSupport
 import Glibc
 import Kubernetes
 import Wire

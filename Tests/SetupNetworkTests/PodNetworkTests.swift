@@ -2,7 +2,7 @@ import Controllers
 import Testing
 import Wire
 
-@testable import martlet
+@testable import SetupNetwork
 
 @Suite("The pod network of martlet setup")
 struct PodNetworkTests {

@@ -7,7 +7,7 @@ import Wire
 
 extension RESTClient<ClusterConnection> {
     /// Calls `body` with a new client, and closes it.
-    static func using<Answer: Sendable>(
+    package static func using<Answer: Sendable>(
         _ config: Kubeconfig, timeout: Duration, _ body: @escaping @Sendable (HTTPAPIClient) async throws -> Answer
     ) async throws -> Answer {
         let client = try HTTPAPIClient(config, userAgent: "martlet-setup")
@@ -20,7 +20,7 @@ extension RESTClient<ClusterConnection> {
     }
 
     /// The IPv4 addresses of the API servers that are up on this port.
-    func serverAddresses(port: Int) async throws(APIError) -> [String] {
+    package func serverAddresses(port: Int) async throws(APIError) -> [String] {
         let slices = try await list(
             DiscoveryV1.EndpointSlice.self, namespace: "default",
             Selection(labels: "kubernetes.io/service-name=kubernetes"))

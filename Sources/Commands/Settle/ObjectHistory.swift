@@ -1,6 +1,5 @@
-import ControlPlane
+import CommandSupport
 import Kubernetes
-import SchedulerEngine
 import Wire
 
 /// How an object has changed, or the objects that were created from one `generateName`.

@@ -72,7 +72,7 @@ extension HostPorts {
         return HostPorts(
             sockets: try await HostCommand("ss", "-Hlntu").lines(),
             sshSettings: try (["/etc/ssh/sshd_config"] + files.map { "\(included)/\($0)" }).flatMap(
-                SetupRecords.lines(of:)),
+                Files.lines(of:)),
             attachments: try attachments())
     }
 

@@ -10,7 +10,7 @@ import Wire
 /// Reads the cluster and the machine, and carries out what ``PodNetwork`` decides. A timer repeats this.
 ///
 /// It fails only if the firewall cannot be set, because the kubelet's start depends on it.
-struct PodNetworkRepair: Sendable {
+package struct PodNetworkRepair: Sendable {
     private static let timeout: Duration = .seconds(10)
 
     let node: String
@@ -21,12 +21,20 @@ struct PodNetworkRepair: Sendable {
     let kubeconfig: String
     let cniFile: String
 
-    func run() async throws {
+    package init(node: String, pods: IPv4Range, records: String, kubeconfig: String, cniFile: String) {
+        self.node = node
+        self.pods = pods
+        self.records = records
+        self.kubeconfig = kubeconfig
+        self.cniFile = cniFile
+    }
+
+    package func run() async throws {
         var own: CoreV1.Node?
         if Files.exists(kubeconfig) {
             await attempt("cannot read the cluster's nodes") { own = try await recordCluster() }
         }
-        let nodes: [KnownNode] = try SetupRecords.lines(of: "\(records)/nodes").compactMap(KnownNode.init(line:))
+        let nodes: [KnownNode] = try Files.lines(of: "\(records)/nodes").compactMap(KnownNode.init(line:))
         let ports: HostPorts = try await HostPorts.read()
         let network = PodNetwork(
             node: node, pods: pods, nodes: nodes, host: try await HostNetwork.read(),
@@ -62,8 +70,8 @@ struct PodNetworkRepair: Sendable {
         let (nodes, members) = try await HTTPAPIClient.using(try Kubeconfig(path: kubeconfig), timeout: Self.timeout) {
             (try await $0.list(CoreV1.Node.self), try await $0.serverAddresses(port: 6443))
         }
-        try SetupRecords.write(nodes.compactMap { KnownNode($0)?.line }, to: "\(records)/nodes")
-        try SetupRecords.write(members, to: "\(records)/members")
+        try Files.update("\(records)/nodes", lines: nodes.compactMap { KnownNode($0)?.line })
+        try Files.update("\(records)/members", lines: members)
         return nodes.first { $0.metadata.name == node }
     }
 

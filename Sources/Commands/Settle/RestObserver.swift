@@ -3,7 +3,6 @@ import APIErrors
 import Kubernetes
 import Logging
 import Posix
-import SchedulerEngine
 import Synchronization
 import Timeouts
 import Wire
@@ -11,16 +10,7 @@ import Wire
 /// Lists and watches all resources of a cluster until they are at rest.
 ///
 /// A watch may be late or broken, and new kinds may appear. So each quiet period is confirmed by new lists.
-struct RestObserver: Sendable {
-    struct Result {
-        var isAtRest: Bool
-        var objectCount: Int
-        /// The most frequently changed first.
-        var changing: [ObjectHistory]
-        /// Resources and API versions, each with the reason.
-        var unwatched: [String]
-    }
-
+package struct RestObserver: Sendable {
     private final class Shared: Sendable {
         let changes: Mutex<ClusterChanges> = Mutex(ClusterChanges())
         let unwatched: Mutex<[String]> = Mutex([])
@@ -34,11 +24,11 @@ struct RestObserver: Sendable {
 
     private static let ignored: Set<String> = ["events", "events.events.k8s.io", "leases.coordination.k8s.io"]
 
-    init(client: any APIClient, namespace: String?, quiet: Duration) {
+    package init(client: any APIClient, namespace: String?, quiet: Duration) {
         (self.client, self.namespace, self.quiet) = (client, namespace, quiet)
     }
 
-    func wait(timeout: Duration) async throws(APIError) -> Result {
+    package func wait(timeout: Duration) async throws(APIError) -> RestReport {
         let start: Duration = time.uptime
         let end: APIError?? = await within(timeout) {
             do throws(APIError) { try await observe() } catch { return error }
@@ -55,7 +45,7 @@ struct RestObserver: Sendable {
                     ? "nothing has changed, but the server has not confirmed that in time; check it, or raise --timeout"
                     : "\(late) could not be listed in time; check the server, or raise --timeout")
         }
-        return Result(
+        return RestReport(
             isAtRest: isAtRest, objectCount: changes.objectCount, changing: changing,
             unwatched: shared.unwatched.withLock { $0 })
     }
@@ -135,8 +125,8 @@ struct RestObserver: Sendable {
 
     private static func concurrently<Item: Sendable, Output: Sendable>(
         _ items: [Item], _ work: @escaping @Sendable (Item) async throws(APIError) -> Output
-    ) async -> [Swift.Result<Output, APIError>] {
-        await withTaskGroup(of: (Int, Swift.Result<Output, APIError>).self) { group in
+    ) async -> [Result<Output, APIError>] {
+        await withTaskGroup(of: (Int, Result<Output, APIError>).self) { group in
             for (index, item) in items.enumerated() {
                 group.addTask {
                     do throws(APIError) { return (index, .success(try await work(item))) } catch {

@@ -1,12 +1,11 @@
 import Posix
-import Transport
 
 /// A setting that cannot be used. The text is one sentence that names the flag.
 package struct SettingError: Error, CustomStringConvertible {
     package let flag: String
     package let problem: String
     /// Whether the same setting may work later, so that a service manager should start the server again.
-    let isTemporary: Bool
+    private let isTemporary: Bool
 
     package init(_ flag: String, _ problem: String, isTemporary: Bool = false) {
         self.flag = flag
@@ -24,10 +23,8 @@ package struct SettingError: Error, CustomStringConvertible {
         self.init(flag, problem, isTemporary: path.map { !Files.exists($0) } ?? false)
     }
 
-    /// An address or a name may come with the network, and another process may release a port.
-    package init(_ flag: String, address: String, _ error: ListenError) {
-        self.init(flag, "\(address) cannot be had: \(error.reason)", isTemporary: true)
-    }
+    /// The exit status of a server.
+    package var status: CommandError.Status { isTemporary ? .temporary : .usage }
 
     package var description: String { "\(flag) \(problem)" }
 }

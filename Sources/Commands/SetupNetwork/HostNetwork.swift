@@ -2,7 +2,7 @@ import Controllers
 import Wire
 
 /// This machine's IPv4 routes and links, as `ip -json` prints them.
-struct HostNetwork: Sendable {
+package struct HostNetwork: Sendable {
     struct Route: Sendable {
         var destination: AddressRange
         var gateways: [String]
@@ -24,7 +24,7 @@ struct HostNetwork: Sendable {
     var links: [String: Link] = [:]
 
     /// The networks of all routing tables, and the gateways. Tunnels have wider routes for all traffic.
-    var networks: [IPv4Range] {
+    package var networks: [IPv4Range] {
         routes.flatMap { [$0.destination.description] + $0.gateways.map { "\($0)/32" } }.compactMap { IPv4Range($0) }
     }
 
@@ -69,7 +69,7 @@ extension HostNetwork {
         }
     }
 
-    static func read() async throws -> HostNetwork {
+    package static func read() async throws -> HostNetwork {
         func list(_ command: HostCommand) async throws -> [Value] {
             let output: [UInt8] = try await command.run()
             // Without /run/netns, there is no output.

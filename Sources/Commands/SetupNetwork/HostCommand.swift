@@ -2,6 +2,10 @@ import Posix
 
 /// A call of one of the machine's network tools.
 struct HostCommand: Equatable, Sendable {
+    struct Failure: Error, CustomStringConvertible {
+        let description: String
+    }
+
     var words: [String]
     var input: String?
 
@@ -18,7 +22,9 @@ struct HostCommand: Equatable, Sendable {
             of: piped + words,
             environment: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"],
             readsInput: false, bytesMax: 256 << 20, timeout: .seconds(60))
-        guard status == 0 else { throw SetupError("\(words.joined(separator: " ")) has failed with status \(status)") }
+        guard status == 0 else {
+            throw Failure(description: "\(words.joined(separator: " ")) has failed with status \(status)")
+        }
         return output
     }
 
