@@ -84,7 +84,7 @@ struct JSONResponseTests {
 
     @Test("that is damaged is read or rejected")
     func damage() {
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         let marks = Array(#"{}[]",:\ 0"#.utf8)
         var rejectedCount = 0
         for _ in 0..<3_000 {

@@ -1,6 +1,7 @@
 import APIErrors
 @testable import Registry
 import Authorization
+import SeededRandomness
 import StoreCore
 import Testing
 import Wire
@@ -119,7 +120,7 @@ struct RequestTests {
         #expect(read.start == Array("shop-k/db\0".utf8))
     }
 
-    @Test("what is no continue token is refused, never a trap", arguments: UInt64(0)..<300)
+    @Test("what is no continue token is refused, never a trap", arguments: Seeds.each(0..<300))
     func wildTokens(seed: UInt64) {
         var random = Bits(state: seed &* 0x9E37_79B9_7F4A_7C15 | 1)
         var text = Array(ContinueToken(revision: Revision(7), start: Array("a/b\0".utf8)).text.utf8)

@@ -14,9 +14,6 @@ import Wire
 /// A debug build runs each rule, warning and quota sum that a write skips, and traps if it reports anything.
 @Suite("Rules that a write skips")
 struct SkippedRuleTests {
-    private static let seeds =
-        ProcessInfo.processInfo.environment["SKIPPED_RULE_SEEDS"].flatMap(UInt64.init) ?? (Seeds.areAll ? 3 : 1)
-
     private func world() async throws -> World {
         let world = try await World(recipeUse: .never)
         let quotas = "/api/v1/namespaces/a/resourcequotas"
@@ -45,7 +42,7 @@ struct SkippedRuleTests {
         return try written.tree()
     }
 
-    @Test("find nothing in random new objects", arguments: 1...seeds)
+    @Test("find nothing in random new objects", arguments: Seeds.of(1...3))
     func creates(seed: UInt64) async throws {
         let world = try await world()
         var objects = UnlikeObjects(random: SeededRandom(seed: seed))
@@ -56,7 +53,7 @@ struct SkippedRuleTests {
         #expect((30..<270).contains(accepted))
     }
 
-    @Test("find nothing in random updates", arguments: 1...seeds)
+    @Test("find nothing in random updates", arguments: Seeds.of(1...3))
     func updates(seed: UInt64) async throws {
         let world = try await world()
         var objects = UnlikeObjects(random: SeededRandom(seed: seed))

@@ -12,7 +12,7 @@ import Wire
 struct UserShareTests {
     @Test(
         "no user exceeds its threads, none waits while it has none and one is free, and all jobs run in order",
-        arguments: 0..<5 as Range<UInt64>)
+        arguments: Seeds.each(0..<5))
     func threads(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var turns = ThreadTurns<Int>(

@@ -9,7 +9,7 @@ struct ByteTextTests {
         "/", "a", "..", "\u{301}", "\u{600}", "\r", "\n", "e", "\u{e9}", "K", "\u{212a}", "\u{1f1e9}",
     ]
 
-    @Test("every function agrees with the same one on an array of scalars", arguments: 0..<4 as Range<UInt64>)
+    @Test("every function agrees with the same one on an array of scalars", arguments: Seeds.each(0..<4))
     func agreement(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         func text(_ counts: ClosedRange<Int>) -> String {

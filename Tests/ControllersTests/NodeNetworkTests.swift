@@ -103,7 +103,7 @@ struct NodeNetworkTests {
 
     @Test(
         "a network exactly when one overlaps no other, while nodes of all sizes come and go",
-        arguments: Seeds.cases(0..<20))
+        arguments: Seeds.of(0..<20).map { Int($0) })
     func churn(seed: Int) throws {
         var random = SeededRandom(seed: UInt64(seed))
         var pool = try pool("10.0.0.0/24", bits: 28)

@@ -82,7 +82,9 @@ struct StatefulSetTests {
     }
 
     /// A cluster in memory does what the plans say, in steps of random order: pods come up, go away, fail and vanish.
-    @Test("never has more than one pod less than it should in a rolling update", arguments: Seeds.cases(0..<40))
+    @Test(
+        "never has more than one pod less than it should in a rolling update",
+        arguments: Seeds.of(0..<40).map { Int($0) })
     func rollingUpdate(seed: Int) throws {
         var random = SeededRandom(seed: UInt64(seed))
         var world = StatefulWorld(replicas: Int.random(in: 1...5, using: &random), isOrdered: seed % 3 != 0)

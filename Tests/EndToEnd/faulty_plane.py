@@ -1,5 +1,6 @@
 """A cluster of `martlet dev` that gives some clients API faults."""
 
+import os
 import pathlib
 import subprocess
 

@@ -1,29 +1,20 @@
-import Foundation
 import SeededRandomness
 import Testing
 
 @Suite("Simulated servers on an etcd")
 struct EtcdSimulationTests {
-    private static func setting(_ name: String) throws -> UInt64? {
-        try ProcessInfo.processInfo.environment[name].map { try #require(UInt64($0), "\(name) is a number") }
-    }
-
+    /// A run with one selected seed prints its trace.
     @Test("keep the store's guarantees, and recover")
     func guarantees() throws {
-        if let seed = try Self.setting("ETCD_TRACE_SEED") {
-            let world = EtcdWorld(seed: seed)
-            world.trace = { print($0) }
-            #expect(world.run() == [])
-            return
-        }
         var counts: [String: Int] = [:]
-        let count = try Self.setting("ETCD_SEEDS")
-        for seed in count.map({ Array(0..<$0) }) ?? Seeds.of(0..<300) {
+        let seeds: [UInt64] = Seeds.of(0..<300)
+        for seed in seeds {
             let world = EtcdWorld(seed: seed)
-            try #require(world.run() == [], "to replay it, set ETCD_TRACE_SEED=\(seed)")
+            if seeds.count == 1 { world.trace = { print($0) } }
+            try #require(world.run() == [], "for its trace, set MARTLET_SEEDS=\(seed)")
             counts.merge(world.counts, uniquingKeysWith: +)
         }
-        guard Seeds.areAll || count != nil else { return }
+        guard Seeds.areAll else { return }
         let outcomes = [
             "reads", "writes", "conflicts", "unknown outcomes", "repeated writes", "rebuilds", "catch-ups",
             "progress notifications",

@@ -50,7 +50,7 @@ struct EtcdSnapshotTests {
     /// Without a digest, damage is not always found, but never followed out of the file or in circles.
     @Test func doesNoHarmWhateverIsInIt() throws {
         let whole = try Data(contentsOf: URL(filePath: Self.path)).dropLast(32)
-        var generator = SeededRandom(seed: 1)
+        var generator = SeededRandom(seed: Seeds.one(1))
         for _ in 0..<300 {
             try Self.withCopy { copy in
                 copy = whole

@@ -89,7 +89,7 @@ struct StoredVersionTests {
     }
 
     @Test func areReadOrRejectedIfDamaged() throws {
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         var readCount = 0
         var rejectedCount = 0
         for (apiVersion, kinds) in StoredVersion.earlierKinds.sorted(by: { $0.key < $1.key }) {

@@ -182,7 +182,7 @@ struct SeatTests {
         #expect(both.values.reduce(0, +) <= 610)
     }
 
-    @Test("are within their bounds and used up, whatever is asked for", arguments: 1...200 as ClosedRange<UInt64>)
+    @Test("are within their bounds and used up, whatever is asked for", arguments: Seeds.each(1...200))
     func allocation(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         let items = (0..<(1 + random.below(8))).map { _ in

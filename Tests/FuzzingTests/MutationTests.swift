@@ -18,7 +18,7 @@ struct MutationTests {
         let names = try FileManager.default.contentsOfDirectory(atPath: directory.path).sorted()
         try #require(!names.isEmpty)
         let runs = try #require(Int(ProcessInfo.processInfo.environment["MARTLET_MUTATIONS"] ?? "\(Seeds.count(300))"))
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         for name in names {
             let seed = [UInt8](try Data(contentsOf: directory.appendingPathComponent(name)))
             for _ in 0..<runs {

@@ -20,7 +20,7 @@ struct CommandTests {
     @Test("end the moves of a run that was killed before or after any write", arguments: Use.allCases, [false, true])
     func killed(use: Use, rollsOut: Bool) async throws {
         let nodes = use.nodes
-        for seed in 1...max(1, RebalancingTests.seeds / 4) {
+        for seed in Seeds.of(1...3) {
             for point in Seeds.points(from: 1) {
                 let world = try await RebalancingWorld.even(seed: 100 * seed + UInt64(point), nodes: 2, workloads: 4)
                 world.forbidsNodeNames = use == .drainWithoutNodeNames

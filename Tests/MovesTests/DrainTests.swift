@@ -53,7 +53,7 @@ struct DrainTests {
 
     @Test("stays harmless through lost requests, crashes, rollouts and scaling")
     func faults() async throws {
-        for seed in 1...4 * RebalancingTests.seeds {
+        for seed in Seeds.of(1...48, short: 1...4) {
             let world = try await RebalancingWorld.even(seed: seed, nodes: 4, workloads: 4, replicas: 2)
             world.forbidsNodeNames = seed % 4 > 0
             world.faultsPermille = 20

@@ -10,9 +10,6 @@ import Wire
 
 @Suite("Rebalancing")
 struct RebalancingTests {
-    static let seeds: UInt64 =
-        ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? (Seeds.areAll ? 12 : 1)
-
     private func world(nodes: Int, workloads: Int, replicas: Int = 1, surges: Bool = true) async throws
         -> RebalancingWorld
     {
@@ -30,7 +27,7 @@ struct RebalancingTests {
     @Test("keeps workloads available through faults, and terminates")
     func withFaults() async throws {
         var evictionsDuringFaults = 0
-        for seed in 1...Self.seeds {
+        for seed in Seeds.of(1...12, short: [1]) {
             let workloads = try (0..<8).map {
                 try ModelWorkload(
                     "w\($0)", replicas: 1 + $0 % 3, cpu: "1", allowsSurge: $0 < 5, minReadySeconds: $0 % 2 * 4)
@@ -53,7 +50,7 @@ struct RebalancingTests {
             world.skip(seconds: 25 * 3600)
             try await expect("Balanced", of: world, "seed \(seed)")
         }
-        if Self.seeds >= 12 { #expect(evictionsDuringFaults >= 3 * Self.seeds) }
+        if Seeds.areAll { #expect(evictionsDuringFaults >= 3 * 12) }
     }
 
     @Test("packs 36 single replicas from twelve nodes onto at most five in five minutes, and none is ever unavailable")

@@ -11,7 +11,7 @@ import Testing
         torment(members: 3, spares: 1, seed: seed)
     }
 
-    @Test(arguments: Seeds.of(0..<80).prefix(Seeds.areAll ? .max : 2))
+    @Test(arguments: Seeds.of(0..<80, short: 0..<2))
     func fiveMembersKeepTheirPromises(seed: UInt64) {
         torment(members: 5, spares: 2, seed: 1000 + seed)
     }

@@ -45,7 +45,7 @@ private struct Queue: ~Copyable {
     @Test(arguments: Variety.allCases)
     func drainsInOrderWithOneAttemptForEachPod(variety: Variety) {
         var queue = Queue()
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         let term = PodAffinityTerm(
             topologyKey: "host", selector: LabelSelector(matching: ["app": "x"]), namespaces: ["default"])
         for number in 0..<300 {

@@ -34,6 +34,7 @@ import Testing
             }
             freed += plan.freedNodes.count
         }
+        guard Seeds.areOwn else { return }
         #expect(freed > (Seeds.areAll ? 200 : 0), "the clusters have nodes to free")
         #expect(repeated <= 3)
     }
@@ -54,7 +55,7 @@ import Testing
     /// Twelve nodes are searched in all combinations, and sixteen one after the other.
     @Test(arguments: [12, 16]) func withPricesCanBeExecutedAndLowersTheCost(nodeCount: Int) {
         var opened = 0
-        for seed in 1...5 as ClosedRange<UInt64> {
+        for seed in Seeds.each(1...5) {
             var cluster: ClusterContents = randomCluster(seed: seed)
             cluster.nodes.removeLast(cluster.nodes.count - nodeCount)
             let occupied: [String?] = cluster.nodes.dropFirst().map(\.name)
@@ -70,12 +71,12 @@ import Testing
             #expect(cost(plan.openedNodes) < cost(plan.freedNodes), "seed \(seed)")
             opened += plan.openedNodes.count
         }
-        #expect(opened > 0)
+        if Seeds.areOwn { #expect(opened > 0) }
     }
 
     /// The pods fill three nodes that cost 1 each to 95 %. Every other node has their size, and costs more.
     @Test func findsTheCheapestNodes() throws {
-        for seed in 1...8 as ClosedRange<UInt64> {
+        for seed in Seeds.each(1...8) {
             var random = SeededRandom(seed: seed)
             var lines: [String] = (0..<10).map { "node n\($0) cpu=100" }
             for _ in 0..<3 {

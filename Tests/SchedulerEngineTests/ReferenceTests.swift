@@ -5,11 +5,7 @@ import Testing
 
 /// The engine keeps counts and evaluates only what has changed; the reference asks everything anew.
 @Suite struct TheEngineAndTheReference {
-    /// More can be compared by hand: SCHEDULER_SEEDS=10000.
-    static let seeds: [UInt64] = {
-        let count = ProcessInfo.processInfo.environment["SCHEDULER_SEEDS"].flatMap(UInt64.init)
-        return count.map { Array(1...$0) } ?? Seeds.of(1...200)
-    }()
+    static let seeds: [UInt64] = Seeds.of(1...200)
 
     @Test func agreeOnNodesAndScores() throws {
         for seed in Self.seeds {

@@ -67,7 +67,7 @@ struct ResourcePassTests {
 
     @Test("and rankings both find a best node in a large cluster")
     func largeCluster() throws {
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         var engine = SchedulerEngine(.init(seed: 1))
         for number in 0..<600 {
             let size = SaturatingInt(Int64.random(in: 2...9, using: &random))

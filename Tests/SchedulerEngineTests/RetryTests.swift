@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct UnschedulablePods {
     /// After each event, the timer that retries all pods leads to no binding, preemption or change of a nomination.
-    @Test(arguments: Seeds.of(1...4))
+    @Test(arguments: Seeds.cases(1...4 as ClosedRange<UInt64>))
     func areRetriedWheneverThatDecidesSomething(batch: UInt64) {
         var preemptions = 0
         for seed in Seeds.of(batch * 100..<batch * 100 + 40) {
@@ -17,7 +17,7 @@ import Testing
                 if !late.isEmpty { return }
             }
         }
-        #expect(preemptions > Seeds.count(40))
+        if Seeds.areOwn { #expect(preemptions > Seeds.count(40)) }
     }
 
     @Test func preemptBeforeLessImportantOnesAreBound() {

@@ -153,7 +153,7 @@ import Testing
         return placements
     }
 
-    @Test(arguments: [1, 2, 3] as [UInt64])
+    @Test(arguments: Seeds.each(1...3))
     func areTheSameForTheSameSeed(seed: UInt64) {
         let first = placements(seed: seed, tieSeed: 7)
         #expect(first.count == 300)

@@ -1,5 +1,6 @@
 import SchedulerEngine
 import SchedulerScript
+import SeededRandomness
 import StrategyHost
 import Synchronization
 import Testing
@@ -174,7 +175,7 @@ import Testing
 
 @Suite struct ExchangingStrategiesUnderLoad {
     /// 3,000 pods come, go and are bound or not while the strategy changes before every decision.
-    @Test(arguments: [1] as [UInt64])
+    @Test(arguments: Seeds.each([1]))
     func losesAndDoublesNothing(seed: UInt64) throws {
         let directory = try PluginDirectory("spread", "bin-packing", "affinity")
         let ids = ["spread", "bin-packing", "affinity"]

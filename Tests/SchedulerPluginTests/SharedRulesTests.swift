@@ -101,7 +101,7 @@ import Testing
                 }
             }
         }
-        #expect(moves > (Seeds.areAll ? 20 : 0))
+        if Seeds.areOwn { #expect(moves > (Seeds.areAll ? 20 : 0)) }
     }
 
     @Test func aNodeWithOnlyAStaticPodIsNotInUse() throws {

@@ -57,7 +57,7 @@ struct CrashPointTests {
         }
     }
 
-    @Test(arguments: 1...20)
+    @Test(arguments: Seeds.each(1...20))
     func anySubsetOfSectorsOfTheLastWriteMayBeMissing(seed: UInt64) throws {
         let tape = try Self.recorded(seed: 7)
         var generator = SeededRandom(seed: seed)
@@ -104,12 +104,12 @@ struct CrashPointTests {
         #expect(throws: LogDamage.self) { try recover(bytes) }
     }
 
-    @Test(arguments: Seeds.cases(0..<150))
-    func aFlippedBitInWhatWasSyncedIsFoundAndLocated(sample: Int) throws {
+    @Test(arguments: Seeds.of(0..<150))
+    func aFlippedBitInWhatWasSyncedIsFoundAndLocated(seed: UInt64) throws {
         var tape = try Self.recorded(seed: 5)
         tape.rest()
         let end = tape.end
-        var generator = SeededRandom(seed: UInt64(sample) + 1)
+        var generator = SeededRandom(seed: seed + 1)
         let offset = Int.random(in: SegmentHeader.byteCount..<end, using: &generator)
         var bytes = tape.bytes
         bytes[offset] ^= 1 << UInt8.random(in: 0..<8, using: &generator)

@@ -15,7 +15,7 @@ private struct Model {
 
 @Suite("History")
 struct HistoryModelTests {
-    @Test(arguments: 1...6)
+    @Test(arguments: Seeds.each(1...6))
     func isThatOfTheSimplestStore(seed: UInt64) throws {
         var generator = SeededRandom(seed: seed)
         var tape = LogTape()

@@ -89,14 +89,14 @@ struct SimulatedReplicaTests {
         #expect(isDone(member.put()))
     }
 
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(arguments: Seeds.each(1...4))
     func takesPutsAgainWhenTheDiskIsNotFullAnyMore(seed: UInt64) {
         var member = Member(on: SimulatedDisk(), seed: seed)
         member.runDisk()
         expectPutsAgainAfterAFullDisk(&member)
     }
 
-    @Test(arguments: ["reserve-1", "reserve-2"], 1...4 as ClosedRange<UInt64>)
+    @Test(arguments: ["reserve-1", "reserve-2"], Seeds.each(1...4))
     func takesNoReserveForOneThatACrashLeftHalfMade(reserve: String, seed: UInt64) {
         let disk = SimulatedDisk()
         var crashed = Member(on: disk, seed: seed)

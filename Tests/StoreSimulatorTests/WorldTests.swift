@@ -51,7 +51,7 @@ struct WorldTests {
         for seed in Seeds.of(100..<300) where silent.count > silentMax {
             faults.add(world(seed, settings: settings(3)).run().faults)
         }
-        #expect(silent.count <= silentMax, "\(silent)")
+        if Seeds.areOwn { #expect(silent.count <= silentMax, "\(silent)") }
     }
 }
 

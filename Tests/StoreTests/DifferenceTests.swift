@@ -123,7 +123,7 @@ struct DifferenceTests {
     /// leaders: what members hold is the same, and so are the sums, however they came to them.
     @Test func membersThatHoldTheSameNeverSeemToDiffer() async throws {
         let cluster = try cluster(3)
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         let value = String(repeating: "v", count: 300)
         for round in 0..<Seeds.count(16) {
             let store = try await cluster.leader()

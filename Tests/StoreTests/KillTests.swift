@@ -88,7 +88,7 @@ struct KillTests {
         var acknowledged: [Int: (number: Int, revision: Int)] = [:]
         var next = 0
         var newest = 0
-        var generator = SeededRandom(seed: 1)
+        var generator = SeededRandom(seed: Seeds.one(1))
         for round in 1...Self.rounds {
             let writing = try WritingProcess(scratch.path, from: next)
             let bytes = Int.random(in: 1...30_000, using: &generator)

@@ -406,7 +406,7 @@ struct SalvageTests {
 
     private func writeForAWhile(checkpoints: Bool) async throws -> Written {
         var written = Written()
-        var random = SeededRandom(seed: 7)
+        var random = SeededRandom(seed: Seeds.one(7))
         let store = try open(checkpoints: checkpoints)
         for number in 0..<1200 {
             let key = "k\(random.next() % 200)"
@@ -486,6 +486,7 @@ struct SalvageTests {
             named += lost.isEmpty ? 0 : 1
             hidden += report.mayHideMore ? 1 : 0
         }
+        guard Seeds.areOwn else { return }
         // All of it happens.
         #expect(
             Seeds.areAll ? lossless > 0 && named > 0 : lossless + named + hidden > 0, "\(lossless) \(named) \(hidden)")

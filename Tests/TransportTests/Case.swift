@@ -68,7 +68,7 @@ struct Case: Sendable, CustomTestStringConvertible {
 
 /// Seeds for a test that makes `inputsPerSeed` inputs of each; `MARTLET_FUZZ_INPUTS` says how many
 /// inputs there are to be.
-func fuzzSeeds(inputsPerSeed: UInt64, inputs: UInt64) -> Range<UInt64> {
+func fuzzSeeds(inputsPerSeed: UInt64, inputs: UInt64) -> [UInt64] {
     let told = unsafe getenv("MARTLET_FUZZ_INPUTS").flatMap { unsafe UInt64(String(cString: $0)) }
-    return 0..<max(1, (told ?? (Seeds.areAll ? inputs : inputs / 10)) / inputsPerSeed)
+    return Seeds.each(0..<max(1, (told ?? (Seeds.areAll ? inputs : inputs / 10)) / inputsPerSeed))
 }

@@ -16,7 +16,7 @@ struct HTTP1ParserTests {
 
     @Test("reads damaged ones alike in pieces of any size", arguments: try Case.load("http1-requests"))
     func damaged(example: Case) {
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         for _ in 0..<50 where !example.input.isEmpty {
             var input = example.input
             input[Int.random(in: input.indices, using: &random)] = UInt8.random(in: 0..<128, using: &random)

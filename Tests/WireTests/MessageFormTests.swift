@@ -8,7 +8,7 @@ import Wire
 struct MessageFormTests {
     private static let types = RandomObjectTests.types
 
-    @Test("when it is read, compared and written", arguments: UInt64(0)..<4)
+    @Test("when it is read, compared and written", arguments: Seeds.each(0..<4))
     func reads(seed: UInt64) throws {
         for (index, type) in Self.types.enumerated() {
             var random = RandomObject(seed: seed << 32 | UInt64(index))
@@ -47,7 +47,7 @@ struct MessageFormTests {
         #expect(kept.metadata.name.utf8.count == 3, "the same letter in other bytes is a change")
     }
 
-    @Test("when stored bytes are taken without a check", arguments: UInt64(0)..<4)
+    @Test("when stored bytes are taken without a check", arguments: Seeds.each(0..<4))
     func canonical(seed: UInt64) throws {
         for (index, type) in Self.types.enumerated() where type.hasObjectMeta {
             var random = RandomObject(seed: seed << 32 | UInt64(index))
@@ -71,7 +71,7 @@ struct MessageFormTests {
         #expect(!ObjectCodec.storedBytes(large.tree).isCanonical)
     }
 
-    @Test("when the same is changed in both", arguments: UInt64(0)..<4)
+    @Test("when the same is changed in both", arguments: Seeds.each(0..<4))
     func changes(seed: UInt64) throws {
         for (index, type) in Self.types.enumerated() {
             var random = RandomObject(seed: seed << 32 | UInt64(index))
@@ -88,7 +88,7 @@ struct MessageFormTests {
     }
 
     /// Damage makes bytes that no encoder writes, which nevertheless hold something, or nothing.
-    @Test("when its bytes are not as this program writes them", arguments: UInt64(0)..<40)
+    @Test("when its bytes are not as this program writes them", arguments: Seeds.each(0..<40))
     func damaged(seed: UInt64) throws {
         var random = RandomObject(seed: seed &* 0x9E37_79B9)
         for _ in 0..<200 {

@@ -6,9 +6,10 @@ import Wire
 /// Valid inputs with random damage. `MARTLET_FUZZ_INPUTS` is their number.
 @Suite("Damaged input is refused or read, and never traps")
 struct MutationTests {
-    static let seeds: Range<UInt64> = {
+    static let seeds: [UInt64] = {
         let inputs = ProcessInfo.processInfo.environment["MARTLET_FUZZ_INPUTS"].flatMap(UInt64.init)
-        return 0..<max(1, (inputs ?? (Seeds.areAll ? 20_000 : 2000)) / inputsPerSeed)
+        let count: UInt64 = max(1, (inputs ?? (Seeds.areAll ? 20_000 : 2000)) / inputsPerSeed)
+        return Seeds.each(0..<count)
     }()
     /// A third each of protobuf, JSON and YAML.
     static let inputsPerSeed: UInt64 = 300

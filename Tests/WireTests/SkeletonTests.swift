@@ -47,7 +47,7 @@ struct SkeletonTests {
 
     @Test("of damaged inputs lose nothing", arguments: [true, false])
     func damaged(isJSON: Bool) throws {
-        var random = SeededRandom(seed: 1)
+        var random = SeededRandom(seed: Seeds.one(1))
         let original = try encoded(json("a"), isJSON: isJSON)
         var compared = 0
         for _ in 0..<Seeds.count(5000) {

@@ -1,4 +1,3 @@
-import Foundation
 import SeededRandomness
 import Testing
 import Wire
@@ -7,19 +6,9 @@ import Wire
 /// leader changes. The seed fixes the order of the objects and the draws of the faults, but not the timing of the threads.
 @Suite("The simulation of all controllers", .serialized)
 struct SimulationTests {
-    /// `MARTLET_STORY_SEEDS=100-299` selects others.
-    private static var seeds: [UInt64] {
-        guard let text = ProcessInfo.processInfo.environment["MARTLET_STORY_SEEDS"] else {
-            return Seeds.areAll ? Array(0..<12) : [1]
-        }
-        let bounds = text.split(separator: "-").compactMap { UInt64($0) }
-        precondition(bounds.count == 2, "MARTLET_STORY_SEEDS must be FIRST-LAST")
-        return Array(bounds[0]...bounds[1])
-    }
-
     @Test(
         "finishes every story in time and with few requests, destroys nothing in use, and leaves no work",
-        arguments: seeds)
+        arguments: Seeds.of(0..<12, short: [1]))
     func simulates(seed: UInt64) async throws {
         let simulation = try await Simulation(seed: seed)
         let unfinished = try await simulation.play()

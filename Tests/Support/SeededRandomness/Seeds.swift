@@ -1,20 +1,45 @@
 import Glibc
 
-/// Shortens long tests, unless `MARTLET_SEEDS=all` is set, as in CI.
+/// Selects the seeds of tests by `MARTLET_SEEDS`, and shortens long tests unless it is `all`, as in CI.
+///
+/// After a failure, `tools/shard-tests` prints the command that repeats the test. That command selects the test's last
+/// parameter, if its label is `seed`.
 package enum Seeds {
-    /// Expectations about the sum of all seeds hold only then.
-    package static let areAll: Bool = {
-        let value = unsafe getenv("MARTLET_SEEDS").map { unsafe String(cString: $0) } ?? ""
-        precondition(value == "all" || value.isEmpty, "MARTLET_SEEDS must be all, or unset")
-        return value == "all"
+    package static let selection: SeedSelection = {
+        let text: String = unsafe getenv("MARTLET_SEEDS").map { unsafe String(cString: $0) } ?? ""
+        if let selection = SeedSelection(text) { return selection }
+        let message = "error: MARTLET_SEEDS must be all, a seed such as 7, or a range such as 10-30, not '\(text)'\n"
+        _ = unsafe write(STDERR_FILENO, message, message.utf8.count)
+        _exit(64)
     }()
 
-    /// Returns the seeds of this run: all, or the first tenth but at least one.
-    package static func of(_ seeds: some Collection<UInt64>) -> [UInt64] { cases(seeds) }
+    /// Expectations about the sum of all seeds hold only then.
+    package static var areAll: Bool { selection == .all }
 
-    /// The same for cases of which each searches many seeds.
+    /// Whether a test gets its own seeds, all or some. Other seeds need not meet any expectation about their sum.
+    package static var areOwn: Bool { selection == .short || selection == .all }
+
+    /// Returns the seeds of this run. A short run has the first tenth, but at least one.
+    package static func of(_ seeds: some Collection<UInt64>) -> [UInt64] {
+        of(seeds, short: seeds.prefix(count(seeds.count)))
+    }
+
+    /// The same for a test that chooses the seeds of its short run.
+    package static func of(_ seeds: some Collection<UInt64>, short: some Collection<UInt64>) -> [UInt64] {
+        selection.seeds(all: seeds, short: short)
+    }
+
+    /// The same for a quick test, whose short run has each of its seeds.
+    package static func each(_ seeds: some Collection<UInt64>) -> [UInt64] { of(seeds, short: seeds) }
+
+    /// The seed of a test that has only one. Of a range, it gets the first.
+    package static func one(_ seed: UInt64) -> UInt64 {
+        if case .only(let range) = selection { range.lowerBound } else { seed }
+    }
+
+    /// Returns the first tenth of some cases in a short run. Selected seeds get all, so that they repeat any failure.
     package static func cases<Case>(_ cases: some Collection<Case>) -> [Case] {
-        Array(cases.prefix(count(cases.count)))
+        Array(cases.prefix(areOwn ? count(cases.count) : cases.count))
     }
 
     /// Returns how many of `all` inputs or rounds this run has: all, or a tenth but at least one.

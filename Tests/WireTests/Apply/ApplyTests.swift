@@ -63,9 +63,9 @@ struct ApplyTests {
     }
 
     /// The plain model: a value belongs to all who applied it last, and goes with the last of them.
-    @Test("Random configurations give the owners of a plain model", arguments: Seeds.cases(0..<60))
-    func random(_ seed: Int) throws {
-        var random = SeededRandom(seed: UInt64(seed))
+    @Test("Random configurations give the owners of a plain model", arguments: Seeds.of(0..<60))
+    func random(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
         var object = OwnedObject(CoreV1.Pod.messageType)
         var values: [String: String] = [:]
         var owners: [String: Set<String>] = [:]

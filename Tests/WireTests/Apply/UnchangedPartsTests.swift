@@ -61,7 +61,7 @@ struct UnchangedPartsTests {
 
     @Test("are shared without a change to the value or to its changed paths")
     func sharing() throws {
-        for write in try writes(seed: 1) {
+        for write in try writes(seed: Seeds.one(1)) {
             var shared = write.new
             shared.shareUnchangedParts(with: write.old)
             #expect(ObjectCodec.bytes(shared) == ObjectCodec.bytes(write.new))
@@ -99,7 +99,7 @@ struct UnchangedPartsTests {
 
     @Test("are skipped by an apply, whose result is that of merging every field")
     func merging() throws {
-        for write in try writes(seed: 2) {
+        for write in try writes(seed: Seeds.one(2)) {
             let type = write.old.type
             if let parsed = MembersReader(isParsed: true).message(write.written, as: type) {
                 #expect(parsed == write.new)
@@ -150,7 +150,7 @@ struct UnchangedPartsTests {
     func owners(name: String) throws {
         let creator = FieldManager("creator", .update, apiVersion: "v1")
         let updater = FieldManager(name, .update, apiVersion: "v1")
-        for write in try writes(seed: 3) {
+        for write in try writes(seed: Seeds.one(3)) {
             var managed = ManagedFields(
                 creationOf: write.old, by: creator, at: Timestamp(seconds: 1), ignoring: FieldSet())
             let changes = FieldChanges(from: write.old, to: write.new)
@@ -169,7 +169,7 @@ struct UnchangedPartsTests {
     @Test("of the metadata stay bytes when managed fields and resourceVersion change")
     func splicing() throws {
         let manager = FieldManager("a", .update, apiVersion: "v1")
-        for write in try writes(seed: 5) {
+        for write in try writes(seed: Seeds.one(5)) {
             var tree = write.new
             tree.setResourceVersion(7)
             var spliced = try stored(tree)
@@ -212,7 +212,7 @@ struct UnchangedPartsTests {
 
     @Test("are found by searches and comparisons that read a word at a time")
     func words() {
-        var random = SeededRandom(seed: 4)
+        var random = SeededRandom(seed: Seeds.one(4))
         func text(upTo count: Int) -> String {
             (0..<Int.random(in: 1...count, using: &random)).map { _ in random.next() % 6 == 0 ? "c" : "b" }.joined()
         }
