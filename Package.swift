@@ -241,6 +241,8 @@ targets += group(
         module(
             "Settle", uses: "APIClient APIErrors CommandSupport Kubernetes Logging Posix Timeouts Wire",
             onCallersExecutor),
+        module(
+            "SetupNetwork", uses: "APIClient APIErrors KubeClient Kubernetes Posix Timeouts Wire", onCallersExecutor),
     ])
 
 // MARK: Access
@@ -379,13 +381,6 @@ targets += group(
 
 // MARK: Programs
 
-targets += group(
-    "Sources/Commands",
-    [
-        module(
-            "SetupNetwork", uses: "APIClient APIErrors Controllers Doctor KubeClient Kubernetes Posix Timeouts Wire",
-            onCallersExecutor)
-    ])
 targets += group(
     "Sources/Console",
     [
@@ -616,7 +611,7 @@ targets += group(
                 """),
         tests("SeededRandomness", uses: "SeededRandomness"),
         tests("Settle", uses: "APIClient APIErrors CaseFiles FakeAPI Kubernetes Settle Wire", data: ["Cases"]),
-        tests("SetupNetwork", uses: "Controllers SetupNetwork Wire"),
+        tests("SetupNetwork", uses: "Kubernetes SetupNetwork Wire"),
         tests(
             "SimulatedNodes",
             uses: "APIClient CaseFiles FakeAPI Kubernetes Logging SimulatedNodes Wire", data: ["Cases"]),

@@ -4,6 +4,7 @@ import Controllers
 import ControlPlane
 import KubeClient
 @testable import martlet
+import Kubernetes
 import Testing
 import Wire
 

@@ -1,4 +1,4 @@
-import Controllers
+import Kubernetes
 import Testing
 import Wire
 

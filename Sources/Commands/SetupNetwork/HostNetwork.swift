@@ -1,4 +1,4 @@
-import Controllers
+import Kubernetes
 import Wire
 
 /// This machine's IPv4 routes and links, as `ip -json` prints them.

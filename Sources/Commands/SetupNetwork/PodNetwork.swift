@@ -1,4 +1,4 @@
-import Controllers
+import Kubernetes
 import Wire
 
 /// The network of `martlet setup` on one node: each pod has a link to the node, which has a route to each other node's

@@ -1,7 +1,5 @@
 import APIClient
 import APIErrors
-import Controllers
-import Doctor
 import KubeClient
 import Kubernetes
 import Posix
@@ -96,9 +94,9 @@ package struct PodNetworkRepair: Sendable {
 
     private func report(_ network: PodNetwork, _ ports: HostPorts, on own: CoreV1.Node) async throws {
         let wanted: [(key: String, value: String)] = [
-            (BalancingNode.portsAnnotation, ports.taken(at: KnownNode(own)?.address)),
-            (NodeSurvey.networkAnnotation, network.isInUse ? "setup" : ""),
-            (NodeSurvey.unroutedAnnotation, network.unrouted.joined(separator: ",")),
+            (SetupAnnotations.hostPorts, ports.taken(at: KnownNode(own)?.address)),
+            (SetupAnnotations.podNetwork, network.isInUse ? "setup" : ""),
+            (SetupAnnotations.unroutedNodes, network.unrouted.joined(separator: ",")),
         ]
         var changes = ValueMap()
         for (key, value) in wanted where own.metadata.annotation(key) ?? "" != value {

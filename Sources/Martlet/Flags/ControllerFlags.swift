@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandSupport
 import Controllers
 import ControlPlane
+import Kubernetes
 import Wire
 
 /// Flags of `martlet serve` for its controllers. Most have the names of kube-controller-manager's.

@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandSupport
 import ControlPlane
 import Controllers
+import Kubernetes
 import Posix
 
 /// The service's `config.yaml`, and what `martlet setup` adds to it.

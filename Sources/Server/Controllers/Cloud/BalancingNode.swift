@@ -3,8 +3,6 @@ import Wire
 
 /// A node whose addresses Services of type LoadBalancer can get.
 package struct BalancingNode: Equatable, Sendable {
-    /// The ports that the machine's own programs use, as `martlet setup` reports them: `22/TCP,53/UDP`.
-    package static let portsAnnotation: String = "martlet.dev/host-ports"
     /// SSH, the API server and the kubelet have them also while they restart.
     private static let reservedPorts: Set<String> = ["22/TCP", "6443/TCP", "10250/TCP"]
 
@@ -21,7 +19,7 @@ package struct BalancingNode: Equatable, Sendable {
             .compactMap { IPAddress($0.address) }.filter(\.isGlobalUnicast).map(\.description)
         isReady = node.isReady
         let reported: [String] =
-            node.metadata.annotation(Self.portsAnnotation)?.split(separator: ",").map(String.init) ?? []
+            node.metadata.annotation(SetupAnnotations.hostPorts)?.split(separator: ",").map(String.init) ?? []
         takenPorts = Self.reservedPorts.union(reported + ["\(node.status.daemonEndpoints.kubeletEndpoint.port)/TCP"])
     }
 }

@@ -1,3 +1,4 @@
+import Kubernetes
 import Wire
 
 /// The ranges that nodes get networks for their pods from: one of IPv4 addresses, and one of IPv6 if pods have both.

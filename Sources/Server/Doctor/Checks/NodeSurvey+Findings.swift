@@ -1,3 +1,4 @@
+import Kubernetes
 import Wire
 
 extension NodeSurvey {
@@ -5,7 +6,7 @@ extension NodeSurvey {
 
     var networkFindings: [Finding] {
         var findings: [Finding] = nodesOfSetup.compactMap { node in
-            guard let others = node.annotation(Self.unroutedAnnotation) else { return nil }
+            guard let others = node.annotation(SetupAnnotations.unroutedNodes) else { return nil }
             let list: String = Self.list(others.split(separator: ",").map(String.init))
             return Finding(
                 .problem, "the pods of node \(Self.name(of: node)) cannot reach those of \(list), in another subnet",

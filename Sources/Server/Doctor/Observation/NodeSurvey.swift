@@ -3,11 +3,6 @@ import Wire
 
 /// What real nodes report about their pod network, and the objects that may not work on them.
 package struct NodeSurvey: Sendable {
-    /// Set on a node whose pods use the network of `martlet setup`.
-    package static let networkAnnotation: String = "martlet.dev/pod-network"
-    /// The nodes to whose pods that network has no route, separated by commas.
-    package static let unroutedAnnotation: String = "martlet.dev/unrouted-nodes"
-
     var realNodes: [Value] = []
     /// Listed only if a node has the network of `martlet setup`.
     var policies: [Value] = []
@@ -16,7 +11,7 @@ package struct NodeSurvey: Sendable {
     /// The resources that could not be listed.
     var unread: [String] = []
 
-    var nodesOfSetup: [Value] { realNodes.filter { $0.annotation(Self.networkAnnotation) != nil } }
+    var nodesOfSetup: [Value] { realNodes.filter { $0.annotation(SetupAnnotations.podNetwork) != nil } }
 }
 
 extension NodeSurvey {

@@ -1,4 +1,4 @@
-package import Wire
+import Wire
 
 /// An `AddressRange` of IPv4 addresses, such as `192.0.2.0/24`, whose hosts are numbered for allocation.
 public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
@@ -25,7 +25,7 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
     // MARK: Hosts
 
     /// The number of addresses for hosts. Ranges of more than two addresses have two that no host can have.
-    var hostCount: Int {
+    package var hostCount: Int {
         let count = 1 << (32 - bits)
         return count > 2 ? count - 2 : count
     }
@@ -33,10 +33,10 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
     private var firstHost: UInt32 { bits < 31 ? first + 1 : first }
 
     /// Returns the address with number 0 to ``hostCount`` - 1.
-    func host(_ number: Int) -> String { "\(IPAddress(ipv4: firstHost + UInt32(number)))" }
+    package func host(_ number: Int) -> String { "\(IPAddress(ipv4: firstHost + UInt32(number)))" }
 
     /// Returns the number of a host's address; nil if it is not in the range.
-    func number(ofHost address: some StringProtocol) -> Int? {
+    package func number(ofHost address: some StringProtocol) -> Int? {
         guard let number = IPAddress(address)?.ipv4, number >= firstHost, Int(number - firstHost) < hostCount
         else { return nil }
         return Int(number - firstHost)
@@ -45,7 +45,7 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
     // MARK: Ranges within it
 
     /// The number of parts with the prefix length `bits`.
-    func partCount(bits: Int) -> Int { bits < self.bits ? 0 : 1 << (bits - self.bits) }
+    package func partCount(bits: Int) -> Int { bits < self.bits ? 0 : 1 << (bits - self.bits) }
 
     package func contains(_ other: IPv4Range) -> Bool {
         other.bits >= bits && range.contains(other.range.address)
