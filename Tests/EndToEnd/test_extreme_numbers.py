@@ -15,6 +15,7 @@ from extremes import BASES, NAMED, NEVER_STORED, changed, changes, find, numbers
 from members import ask, connect
 from plane import ControlPlane
 from readable import check_readable
+from seeds import seeds
 from waiting import eventually
 
 DEFAULT = "/api/v1/namespaces/default"
@@ -22,7 +23,6 @@ DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 SIMULATED = {"kubernetes.io/hostname": "node-1"}
 ANY_POD = {"containers": [{"name": "a", "image": "c"}]}
 TIMES = NAMED["Time"] + NAMED["MicroTime"]
-SEED = 1
 #: Objects with several extreme values, for each base.
 COMBINATIONS = 3
 INT32_MAX, INT64_MAX = 2**31 - 1, 2**63 - 1
@@ -94,7 +94,7 @@ def patch(connection, path, content):
     return response.status, json.loads(response.read())
 
 
-def store(plane, connection, base, names, obstacles):
+def store(plane, connection, base, names, obstacles, seed):
     """Writes a base with each extreme value, and then with random sets of the accepted ones. Returns the stored paths.
 
     `obstacles` gets None for a field whose number was stored or rejected, and otherwise the error about the rest."""
@@ -122,7 +122,7 @@ def store(plane, connection, base, names, obstacles):
         key = f"{base['kind']} {field}"
         obstacles[key] = None if is_reached else obstacles.get(key, refusal)
         accepted += [] if refusal else [change]
-    chance = random.Random(f"{SEED} {base['kind']}")
+    chance = random.Random(f"{seed} {base['kind']}")
     for _ in range(COMBINATIONS):
         chosen = chance.sample(accepted, len(accepted))
         while len(chosen) > 1 and refusal_of(chosen):
@@ -152,15 +152,16 @@ def reporting_crashes(plane, folder):
         pytest.fail(f"status {plane.process.poll()}: {(folder / 'stderr.txt').read_text()[-2000:]}")
 
 
+@pytest.mark.parametrize("seed", seeds([1]))
 @pytest.mark.parametrize("group", BASES)
-def test_the_server_survives(tmp_path, group):
+def test_the_server_survives(tmp_path, group, seed):
     plane = start(tmp_path)
     connection = connect(plane, 120)
     names = (f"extreme-{number}" for number in itertools.count())
     obstacles = {}
     with reporting_crashes(plane, tmp_path):
         prepare(connection, 2000 if group == "pods" else 100)
-        paths = [path for base in BASES[group] for path in store(plane, connection, base, names, obstacles)]
+        paths = [path for base in BASES[group] for path in store(plane, connection, base, names, obstacles, seed)]
         ask(connection, "POST", DEFAULT + "/pods", {"metadata": {"name": "on-any-node"}, "spec": ANY_POD})
         roll_out(connection, "second")
         check_readable(plane, paths)
@@ -225,8 +226,9 @@ def autoscaler(name, chance):
     return {"scaleTargetRef": target, "maxReplicas": INT32_MAX, "metrics": metrics, "behavior": behavior}
 
 
-def test_autoscalers_compute_with_extreme_requests_usage_and_targets(cluster):
-    chance = random.Random(SEED)
+@pytest.mark.parametrize("seed", seeds([1]))
+def test_autoscalers_compute_with_extreme_requests_usage_and_targets(cluster, seed):
+    chance = random.Random(seed)
     usages = ["0", "1n", "-1", *HUGE, *(f"-{amount}" for amount in HUGE)]
     names = [f"web-{number}" for number in range(len(usages))]
     for name, usage in zip(names, usages, strict=True):
