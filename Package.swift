@@ -397,7 +397,9 @@ targets += group(
     "tools/programs",
     [
         // The code of both is in `martlet` too, which acts as the program by whose name it is called.
-        module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging Posix SimulatedNodes Transport Wire"),
+        module(
+            "NodesProgram",
+            uses: "APIClient ArgumentParser CommandSupport KubeClient Logging Posix SimulatedNodes Transport Wire"),
         program("martlet-nodes", uses: "ArgumentParser NodesProgram Posix", linker: standalone),
         module(
             "OfflineValidation",

@@ -200,7 +200,7 @@ struct SettingsTests {
             ),
             ("--max-endpoints-per-slice=0", "--max-endpoints-per-slice takes 1 to 1000"),
             ("--kubernetes-service-node-port=443", "--kubernetes-service-node-port takes 0, or a port in 30000-32767"),
-            ("--simulated-run-duration=-1s", #"--simulated-run-duration takes a duration such as 5s, not "-1s""#),
+            ("--simulated-run-duration=-1s", "--simulated-run-duration takes no negative duration"),
             ("--tls-min-version=VersionTLS11", "--tls-min-version takes VersionTLS12 or VersionTLS13"),
             (
                 "--tls-cipher-suites=AES128-SHA",

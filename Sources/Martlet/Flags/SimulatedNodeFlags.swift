@@ -91,7 +91,7 @@ struct SimulatedNodeFlags: ParsableArguments {
         var template = NodeTemplate()
         template.isStrict = simulatedStrict
         if let text = simulatedRunDuration {
-            template.runDuration = try checked("--simulated-run-duration") { try NodeTemplate.duration(text) }
+            template.runDuration = try Duration(flag: "--simulated-run-duration", text, example: "5s")
         }
         if let nodeCpu { template.cpu = try checked("--node-cpu") { try NodeTemplate.capacity(nodeCpu) } }
         if let nodeMemory { template.memory = try checked("--node-memory") { try NodeTemplate.capacity(nodeMemory) } }

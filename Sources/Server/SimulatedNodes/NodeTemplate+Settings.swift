@@ -16,14 +16,6 @@ extension NodeTemplate {
         return quantity
     }
 
-    /// Parses a run time.
-    public static func duration(_ text: String) throws(NodeSettingError) -> Duration {
-        guard let parsed = try? GoDuration(parsing: text), parsed.duration >= .zero else {
-            throw NodeSettingError(description: "takes a duration such as 5s, not \(text.quoted)")
-        }
-        return parsed.duration
-    }
-
     /// Parses labels of the form `KEY=VALUE`.
     public static func labels(_ texts: [String]) throws(NodeSettingError) -> [String: String] {
         var labels: [String: String] = [:]

@@ -1,5 +1,6 @@
 import APIClient
 import ArgumentParser
+import CommandSupport
 import KubeClient
 import Logging
 import Posix
@@ -119,7 +120,9 @@ public struct MartletNodes: AsyncParsableCommand {
         shape.recordsEvents = events
         shape.isStrict = simulatedStrict
         if let text = simulatedRunDuration {
-            shape.runDuration = try checked("--simulated-run-duration") { try NodeTemplate.duration(text) }
+            do throws(SettingError) {
+                shape.runDuration = try Duration(flag: "--simulated-run-duration", text, example: "5s")
+            } catch { throw ValidationError("\(error)") }
         }
         let lease = NodeTemplate.leaseSecondsRange
         guard lease.contains(nodeLeaseDurationSeconds) else {
