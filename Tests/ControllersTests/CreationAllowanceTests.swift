@@ -33,14 +33,14 @@ struct CreationAllowanceTests {
     @Test(
         "creations past a limit, and the writes that need them, are postponed", arguments: [(0, 2000), (1 << 20, 16)])
     func postpones(bytes: Int, created: Int) async throws {
-        let attempt = Attempt(ObjectKey(name: "a"), in: Workers(time: writer.time), clock: ListeningClock(writer.time))
+        let attempt = Attempt(ObjectKey(name: "a"), in: Workers(time: writer.time), Attempt.Results())
         try await writer.perform([creation(-1)])
         let first = try #require(api.all(CoreV1.ConfigMap.self).first)
         let creations = (0..<3000).map { number in Write.deferred { creation(number, bytes: bytes) } }
         try await Attempt.$current.withValue(attempt) {
             try await writer.perform([.delete(first.tree, DeleteOptions())].after(creations))
         }
-        #expect(attempt.results.hasPostponed)
+        #expect(attempt.results.allowance.hasPostponed)
         #expect(api.all(CoreV1.ConfigMap.self).count == created + 1)
     }
 

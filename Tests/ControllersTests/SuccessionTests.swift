@@ -1,5 +1,7 @@
 import APIClient
+import FakeAPI
 import Kubernetes
+import Logging
 import Testing
 import Wire
 
@@ -29,6 +31,33 @@ struct SuccessionTests {
             time.record(ResourceVersion(1), hasQuorum: sign == "+", uptime: .seconds(second + 1))
         }
         #expect(time.listeningSince == .seconds(listeningSince))
+    }
+
+    @Test("leaves out the brakes of version 0.3.0, and deletes their records")
+    func brakes() async {
+        struct Store: TimerStore {
+            let writes: AsyncStream<[String: [UInt8]]>.Continuation
+
+            func read() -> [TimerRecord] {
+                ["job-controller.brakes/a/j", "job-controller.polls/a/j"].map {
+                    TimerRecord(
+                        name: $0, bytes: Array(#"{"engaged":9000,"next":-500}"#.utf8), revision: ResourceVersion(1))
+                }
+            }
+
+            func write(_ changes: [String: [UInt8]]) { writes.yield(changes) }
+        }
+        let (writes, feed) = AsyncStream<[String: [UInt8]]>.makeStream()
+        let time = ManualTime()
+        let timers = Timers(
+            Succession(clock: ListeningClock(time), store: Store(writes: feed)), time: time,
+            logger: Logger(label: "test"),
+            failures: FailureLog(time: time))
+        let task = Task { await timers.run() }
+        #expect(await writes.first { _ in true } == ["job-controller.brakes/a/j": []])
+        #expect(timers.table("job-controller.polls").all.count == 1)
+        task.cancel()
+        await task.value
     }
 
     @Test("includes an autoscaler's recommendations and changes")

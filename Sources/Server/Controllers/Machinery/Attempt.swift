@@ -4,97 +4,91 @@ import Kubernetes
 import Synchronization
 import Wire
 
-/// One reconcile of one key. The ``Writer`` tells it what the writes have done, and the loop decides from that when the
-/// next one begins.
+/// One reconcile of one key. The ``Writer`` tells it what the writes have done, and the key's ``ReconcileHistory`` decides
+/// from that when the next one begins.
 final class Attempt: Sendable {
     struct Results: Sendable {
-        /// The key's earlier work, and the updates of this attempt; nil if there are none.
-        var record: Brakes.Record?
-        var createdCount: Int = 0
-        /// Some of the created objects.
-        var witnesses: [CreationBrake.Witness] = []
+        var start: Duration = .zero
+        /// As they were sent.
+        var created: [Message] = []
+        /// The last of them.
+        var sample: CreationLoopDetector.Sample?
+        /// What has become of the sample of an earlier attempt.
+        var fate: CreationLoopDetector.Fate = .exists
         /// Objects that could not be created, because they exist.
         var taken: [ObjectKey] = []
-        var hasPostponed: Bool = false
-        /// Its updates as they were sent, with the resourceVersions that they have got.
-        var updates: [(sent: Message, version: String)] = []
-        /// An object whose update has been repeated too often.
-        var repeated: Message?
-        /// How long a repeated update has to wait.
-        var repetitionHold: Duration?
+        var allowance: CreationAllowance = CreationAllowance()
+        /// The updates that have changed their objects, with the resourceVersions that they have got.
+        var updates: [(sent: Message, address: ResourceAddress, version: String)] = []
         /// An object that an accepted write has left as it was. No watch tells when that would be different.
         var unchanged: Message?
         /// What the first write that a quota has refused needs.
         var shortage: QuotaShortage?
+        /// How many keys wait for the quotas of its namespace.
+        var waitingCount: Int = 0
         /// Whether a write has failed for another reason.
         var hasOtherFailure: Bool = false
         /// What the work polls for.
         var awaited: String?
+        /// The time after which the work would decide otherwise.
+        var expiry: Duration?
+        /// The delay of a change that has arrived meanwhile, and that ``Echoes`` has held.
+        var changeDelay: Duration?
+        var exceeded: Budget.Exceeded?
     }
 
     @TaskLocal static var current: Attempt?
+    private static let reserved: APIError = APIError(
+        code: 403, reason: .forbidden, message: "exceeded quota: its free room is reserved for other workloads"
+    ).triggered(by: .quota)
 
-    let allowance: CreationAllowance
     private let key: ObjectKey
     private let workers: Workers<ObjectKey>
-    private let clock: ListeningClock
     private let state: Mutex<Results>
 
-    init(_ key: ObjectKey, in workers: Workers<ObjectKey>, clock: ListeningClock, record: Brakes.Record? = nil) {
-        allowance = CreationAllowance(isProbe: record?.creations.engagedAt != nil)
+    init(_ key: ObjectKey, in workers: Workers<ObjectKey>, _ initial: Results) {
         self.key = key
         self.workers = workers
-        self.clock = clock
-        state = Mutex(Results(record: record))
+        state = Mutex(initial)
     }
 
-    var results: Results {
-        var results: Results = state.withLock { $0 }
-        results.hasPostponed = allowance.hasRefused
-        return results
-    }
+    var results: Results { state.withLock { $0 } }
 
     /// Frees the worker during `wait`.
     func park<Result>(during wait: () async -> Result) async -> Result { await workers.park(key, during: wait) }
 
-    /// Throws a conflict if the update has to wait, because it has been undone too often.
-    func admit(_ update: Message, at address: ResourceAddress) throws(APIError) {
-        let isHeld: Bool = state.withLock { results in
-            guard let hold = results.record?.repetitions.hold(update, at: address, now: clock.now) else { return false }
-            results.repetitionHold = min(results.repetitionHold ?? hold, hold)
-            return true
-        }
-        guard isHeld else { return }
-        throw .conflict(GroupResource(address.type), update.objectMeta.name, because: "this update keeps being undone")
+    func note(_ change: (inout Results) -> Void) { state.withLock { change(&$0) } }
+
+    /// Returns whether the creation of `object` is postponed. Without one, whether all are.
+    func postpones(_ object: Message?) -> Bool {
+        let bytes: Int = object.map { ObjectCodec.bytes($0).count } ?? 0
+        return !state.withLock { $0.allowance.take(object, bytes: bytes) }
     }
 
-    /// Records an update that has changed its object.
-    func note(_ update: Message, at address: ResourceAddress, version: String) {
-        state.withLock { results in
-            var record: Brakes.Record = results.record.take() ?? Brakes.Record()
-            if record.repetitions.record(update, at: address, now: clock.now) { results.repeated = update }
-            results.record = record
-            results.updates.append((update, version))
+    /// Throws a quota's refusal if a pod would take room that is reserved for others.
+    func takeRoom(for object: Message) throws(APIError) {
+        let isReserved: Bool = state.withLock { results in
+            guard let need = results.allowance.quota?.need, object.type === CoreV1.Pod.messageType else { return false }
+            return results.allowance.quota?.room.take(need) == false
         }
+        if isReserved { throw Self.reserved }
     }
 
     /// Records creations that the informers show.
     func note(created: [(sent: Message, stored: Message)]) {
-        guard !created.isEmpty else { return }
-        let witnesses: [CreationBrake.Witness] = created.suffix(CreationBrake.witnessesPerRound).map { sent, stored in
-            CreationBrake.Witness(
+        guard let (sent, stored) = created.last else { return }
+        state.withLock { results in
+            results.created += created.map(\.sent)
+            results.sample = CreationLoopDetector.Sample(
                 type: sent.type, key: ObjectKey(of: stored), uid: stored.objectMeta.uid,
                 owner: sent.objectMeta.controllerReference?.uid)
-        }
-        state.withLock { results in
-            results.createdCount += created.count
-            results.witnesses = (results.witnesses + witnesses).suffix(CreationBrake.witnessesPerRound)
         }
     }
 
     func note(_ failure: APIError, of write: Write) {
-        let shortage: QuotaShortage? = QuotaShortage(failure)
         state.withLock { results in
+            let withheld: QuotaShortage? = failure.trigger == .quota ? results.allowance.quota?.need : nil
+            let shortage: QuotaShortage? = QuotaShortage(failure) ?? withheld
             if case .create(let object, _) = write, failure.isAlreadyExists {
                 results.taken.append(ObjectKey(of: object))
             }
@@ -102,8 +96,4 @@ final class Attempt: Sendable {
             results.hasOtherFailure = results.hasOtherFailure || shortage == nil || shortage != results.shortage
         }
     }
-
-    func note(unchanged object: Message) { state.withLock { $0.unchanged = $0.unchanged ?? object } }
-
-    func note(awaited: String) { state.withLock { $0.awaited = awaited } }
 }

@@ -8,7 +8,7 @@ import Wire
 /// The control loop of one kind of object. Watches enqueue keys, workers process them, and failures are retried with
 /// backoff. A key is also enqueued when something changes that its last reconcile has read from an informer.
 ///
-/// A key that a quota has refused waits in the ``QuotaLines``, and ``Brakes`` slow down one that makes no progress.
+/// A key that a quota has refused waits in the ``QuotaWaitQueues``, and its ``ReconcileHistory`` decides all delays.
 final class ControllerLoop: Sendable {
     private struct Feed {
         let informer: Informer
@@ -28,9 +28,6 @@ final class ControllerLoop: Sendable {
         var progress: (@Sendable (ObjectKey) -> Int)?
     }
 
-    /// The delay before an unchanged object that has exceeded its budget is tried again.
-    private static let overBudgetPause: Duration = .seconds(300)
-
     private let workers: Workers<ObjectKey>
     private let workerCount: Int
     /// Nil if reconciles have no budget.
@@ -41,9 +38,9 @@ final class ControllerLoop: Sendable {
     private let events: EventRecorder
     private let time: any TimeSource
     private let timers: Timers
-    private let brakes: Brakes
-    private let quotaLines: QuotaLines
-    private let setup: Mutex<Setup> = Mutex(Setup())
+    private let limiter: NoProgressLimiter
+    private let quotaQueues: QuotaWaitQueues
+    private let setup: Mutex<Setup>
     /// Has the keys that are being reconciled, and those that depend on other objects than their own.
     private let reads: Mutex<[ObjectKey: Reads]> = Mutex([:])
 
@@ -65,12 +62,14 @@ final class ControllerLoop: Sendable {
         informers = context.informers
         events = context.loopEvents
         timers = context.timers
-        brakes = Brakes(context, queue: queue ?? context.name)
-        quotaLines = context.quotaLines
+        let polls: TimerTable = timers.table("\(queue ?? context.name).polls")
+        setup = Mutex(Setup(tables: [polls]))
+        limiter = NoProgressLimiter(informers, polls: polls)
+        quotaQueues = context.quotaQueues
         context.settings.workQueues.show(queue ?? context.name) { [weak self] in
             guard let self else { return nil }
             var statistics: WorkQueueStatistics = workers.statistics
-            brakes.addStalls(to: &statistics)
+            limiter.addStalls(to: &statistics)
             return statistics
         }
     }
@@ -189,68 +188,54 @@ final class ControllerLoop: Sendable {
         // `work` may also read informers that enqueue nothing.
         await informers.waitUntilSynced()
         await timers.waitUntilRestored()
-        for key in brakes.restore() + setup.tables.flatMap(\.all.keys) { workers.add(key) }
+        for key in setup.tables.flatMap(\.all.keys) { workers.add(key) }
         // The first informer of a loop has its objects, or else one whose objects it reconciles.
         let sources: [Informer] = feeds.prefix(1).map(\.informer) + setup.own.compactMap(informers.existing)
         let object: @Sendable (ObjectKey) -> Message? = { key in
             for informer in sources { if let found = informer.object(key) { return found } }
             return nil
         }
-        let subjects: Brakes.Subjects = Brakes.Subjects(object: object, progress: setup.progress)
         await workers.run(count: workerCount, object: object) { [self] key in
             if workers.resetDropped() { addAll(feeds) }
-            guard let budget = makeBudget?() else { return await attempt(key, rules, subjects, setup.echoes, work) }
-            let outcome = await budget.run { await self.attempt(key, rules, subjects, setup.echoes, work) }
-            guard let limit = budget.exceeded, limit != .cancelled else { return outcome }
-            if let object = object(key) { report(limit, about: object) }
-            return .requeue(after: Self.overBudgetPause)
+            return await attempt(key, rules, setup, object, work)
         }
-        quotaLines.leave(allOf: workers)
+        quotaQueues.leave(allOf: workers)
         for (informer, id) in handlers { informer.remove(id) }
         for kept in reads.withLock({ exchange(&$0, with: [:]) }).values { kept.forget() }
     }
 
+    /// Reconciles a key, and carries out what its history decides.
     private func attempt(
-        _ key: ObjectKey, _ rules: Reads.Rules, _ subjects: Brakes.Subjects, _ echoes: Echoes?,
+        _ key: ObjectKey, _ rules: Reads.Rules, _ setup: Setup, _ object: (ObjectKey) -> Message?,
         _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
     ) async -> Workers<ObjectKey>.Outcome {
-        let owner: QuotaLines.Owner = QuotaLines.Owner(key: key, workers: workers)
-        let (record, hold) = brakes.begin(key, subjects)
-        if let hold {
-            quotaLines.leave(owner)
-            return .requeue(after: hold)
-        }
-        let start: Duration = time.uptime
-        let attempt: Attempt = Attempt(key, in: workers, clock: timers.clock, record: record)
-        echoes?.begin(key)
-        let result: Result<Duration?, APIError> = await reconcile(key, rules, attempt, work)
-        let results: Attempt.Results = attempt.results
-        if let echoes {
-            let unaltered: [String] = results.updates.filter { isStoredAsSent($0.sent) }.map(\.version)
-            if let delay = echoes.end(key, written: unaltered) { workers.add(key, after: delay) }
-        }
-        if let pause = brakes.end(results, of: key, subjects) { workers.add(key, after: pause) }
+        let start: Duration = timers.clock.now
+        var history: ReconcileHistory = limiter.history(of: key)
+        if let pause = history.pause(now: start) { return .requeue(after: pause) }
+        let owner: QuotaWaitQueues.Owner = QuotaWaitQueues.Owner(key: key, workers: workers)
+        var initial: Attempt.Results = Attempt.Results(start: start, allowance: history.allowance(now: start))
+        initial.allowance.quota = quotaQueues.limit(for: owner)
+        setup.echoes?.begin(key)
+        var (result, results) = await reconcile(key, rules, Attempt(key, in: workers, initial), work)
+        results.changeDelay = setup.echoes?.end(
+            key, written: results.updates.filter { isStoredAsSent($0.sent) }.map(\.version))
+        if let sample = history.creations.sample { results.fate = limiter.fate(of: sample, taken: results.taken) }
         if let shortage = results.shortage {
-            quotaLines.refuse(owner, shortage) {
-                QuotaLine.Rank(created: subjects.object(key)?.objectMeta.creationTimestamp ?? time.now, arrival: start)
-            }
+            results.waitingCount = quotaQueues.refuse(owner, shortage, object: object(key), arrival: start)
         } else {
-            quotaLines.leave(owner)
+            quotaQueues.leave(owner)
         }
-        switch result {
-        case .success(let pause):
-            let ignored: String? = results.unchanged.map {
-                "Its update of \($0.type.kind) \(ObjectKey(of: $0)) has no effect: check mutating admission"
-            }
-            let isSlow: Bool = brakes.slowsPolling(of: key, for: results.awaited ?? ignored, subjects)
-            if isSlow, results.awaited != nil { return .requeue(after: Retry.pauseMax) }
-            if ignored != nil { workers.add(key, after: Retry.pauseMax) }
-            return (results.hasPostponed ? .zero : pause).map { .requeue(after: $0) } ?? .done
-        case .failure(let error):
-            logError(error, key)
-            let waitsInLine: Bool = error.trigger == .quota && results.shortage != nil && !results.hasOtherFailure
-            return waitsInLine ? .requeue(after: QuotaLines.waitMax) : .failed
+        let now: Duration = timers.clock.now
+        let next: NextReconcile = history.next(after: results, result, now: now) {
+            let metadata: MetaV1.ObjectMeta? = object(key)?.objectMeta
+            return [metadata?.uid.hashValue, metadata?.generation, setup.progress?(key)].hashValue
         }
+        limiter.store(history, of: key, now: now)
+        if next.warning != nil || results.exceeded != nil, let subject = object(key) ?? results.updates.last?.sent {
+            report(next.warning, results.exceeded, about: subject)
+        }
+        if let due = next.due { workers.add(key, after: due.delay) }
+        return next.backsOff ? .failed : .done
     }
 
     /// Admission may have changed an update, which then leaves work.
@@ -263,27 +248,41 @@ final class ControllerLoop: Sendable {
     private func reconcile(
         _ key: ObjectKey, _ rules: Reads.Rules, _ attempt: Attempt,
         _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
-    ) async -> Result<Duration?, APIError> {
+    ) async -> (Result<Duration?, APIError>, Attempt.Results) {
         let own: Reads = reads.withLock { all in
             if let known = all[key] { return known }
             let new = Reads(of: key, rules)
             all[key] = new
             return new
         }
-        let result: Result<Duration?, APIError> = await own.recording {
-            await Attempt.$current.withValue(attempt) {
-                do throws(APIError) { return .success(try await work(key)) } catch { return .failure(error) }
+        func record() async -> Result<Duration?, APIError> {
+            await own.recording {
+                await Attempt.$current.withValue(attempt) {
+                    do throws(APIError) { return .success(try await work(key)) } catch { return .failure(error) }
+                }
             }
         }
+        let budget: Budget? = makeBudget?()
+        let result: Result<Duration?, APIError> =
+            if let budget { await budget.run { await record() } } else { await record() }
         if own.isEmpty { reads.withLock { $0[key] = nil } }
-        // The backoff of one failed write must not delay the others that become due.
-        if case .failure = result, let pause = own.expiry, pause > .zero { workers.add(key, after: pause) }
-        return result
+        // Conflicts are expected with concurrent writers.
+        if case .failure(let error) = result, !Task.isCancelled, !error.isConflict {
+            failures.warn("\(key)", error, logger)
+        }
+        attempt.note { $0.expiry = own.expiry }
+        if let limit = budget?.exceeded, limit != .cancelled { attempt.note { $0.exceeded = limit } }
+        return (result, attempt.results)
     }
 
-    private func report(_ limit: Budget.Exceeded, about object: Message) {
-        let message = "The reconcile \(limit): shorten the lists of this object, or of the objects that it selects"
-        events.record(EventNote(.warning, about: CoreV1.ObjectReference(to: object), "LimitExceeded", message))
+    private func report(_ cause: String?, _ limit: Budget.Exceeded?, about object: Message) {
+        let message: String =
+            limit.map { "The reconcile \($0): shorten the lists of this object, or of the objects that it selects" }
+            ?? "The controller slows down on \(object.type.kind) \(ObjectKey(of: object)), because \(cause ?? "")"
+        let reason: String = limit == nil ? "NoProgress" : "LimitExceeded"
+        var note: EventNote = EventNote(.warning, about: CoreV1.ObjectReference(to: object), reason, message)
+        note.hasOwnLimit = true
+        events.record(note)
     }
 
     /// Enqueues all keys every `period`, until the task is cancelled.
@@ -301,11 +300,5 @@ final class ControllerLoop: Sendable {
                 for key in feed.keys(ObjectChange(old: nil, new: object)) { workers.add(key) }
             }
         }
-    }
-
-    /// Conflicts are expected with concurrent writers, and are not logged.
-    private func logError(_ error: APIError, _ key: ObjectKey) {
-        if Task.isCancelled || error.isConflict { return }
-        failures.warn("\(key)", error, logger)
     }
 }

@@ -20,7 +20,7 @@ public final class ControllerSet: Sendable {
     private let watcher: any APIClient
     private let kinds: ServedKinds
     private let timers: Timers
-    private let quotaLines: QuotaLines
+    private let quotaQueues: QuotaWaitQueues
     private let time: any TimeSource
     private let logger: Logger
     private let failures: FailureLog
@@ -44,8 +44,8 @@ public final class ControllerSet: Sendable {
         informers = InformerSet(client: watcher, time: time, logger: logger)
         kinds = ServedKinds(client: watcher, time: time, logger: logger)
         timers = Timers(settings.succession, time: time, logger: logger, failures: failures)
-        quotaLines = QuotaLines(informers.scoped(), time: time)
-        settings.workQueues.show("quota-lines") { [weak quotaLines] in quotaLines?.statistics }
+        quotaQueues = QuotaWaitQueues(informers.scoped(), time: time)
+        settings.workQueues.show("quota-lines") { [weak quotaQueues] in quotaQueues?.statistics }
         (orders, feed) = AsyncStream.makeStream()
         names = Mutex([])
     }
@@ -68,7 +68,7 @@ public final class ControllerSet: Sendable {
             group.addTask { [informers] in await informers.run() }
             group.addTask { [kinds] in await kinds.run() }
             group.addTask { [timers] in await timers.run() }
-            group.addTask { [quotaLines] in await quotaLines.run() }
+            group.addTask { [quotaQueues] in await quotaQueues.run() }
             var tasks: [String: Task<Void, Never>] = [:]
             for await order in orders {
                 switch order {
@@ -103,7 +103,7 @@ public final class ControllerSet: Sendable {
             loopEvents: loopEvents,
             failures: failures,
             time: time,
-            logger: logger, settings: settings, timers: timers, quotaLines: quotaLines)
+            logger: logger, settings: settings, timers: timers, quotaQueues: quotaQueues)
         names.withLock { _ = $0.insert(controller) }
         defer { names.withLock { _ = $0.remove(controller) } }
         await withDiscardingTaskGroup { group in

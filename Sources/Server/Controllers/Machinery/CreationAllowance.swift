@@ -1,30 +1,36 @@
-import Synchronization
+import Kubernetes
 import Wire
 
 /// What one reconcile may still create. The next reconcile creates the rest, after other objects have had their turn.
 ///
 /// Other writes need no limit, because each changes an object that exists.
-final class CreationAllowance: Sendable {
+struct CreationAllowance: Sendable {
     static let countMax: Int = 2000
-    static let bytesMax: Int = 16 << 20
+    /// For a key that loops. It is the burst of Kubernetes' controllers.
+    static let loopCountMax: Int = 30
 
-    /// Whether only a few objects are created, to find out whether they last.
-    let isProbe: Bool
-    private let count: Atomic<Int> = Atomic(0)
-    private let bytes: Atomic<Int> = Atomic(0)
-    private let refusals: Atomic<Int> = Atomic(0)
-
-    init(isProbe: Bool) { self.isProbe = isProbe }
-
+    var count: Int = CreationAllowance.countMax
+    var bytes: Int = 16 << 20
+    var pausedIdentities: Set<String> = []
+    /// What each pod needs, and the room that is not reserved for others; nil if none is.
+    var quota: (need: QuotaShortage, room: QuotaRoom)?
     /// Whether a creation was left for the next reconcile.
-    var hasRefused: Bool { refusals.load(ordering: .relaxed) > 0 }
+    var hasPostponed: Bool = false
 
-    /// Returns whether `object` may be created now. The first object always may.
-    func admits(_ object: Message) -> Bool {
-        let isWithin: Bool =
-            count.add(1, ordering: .relaxed).oldValue < (isProbe ? CreationBrake.probeCount : Self.countMax)
-            && bytes.add(ObjectCodec.bytes(object).count, ordering: .relaxed).oldValue < Self.bytesMax
-        if !isWithin { refusals.add(1, ordering: .relaxed) }
-        return isWithin
+    /// What a pod shares with its replacement: the node of a DaemonSet's pod, or the name of a StatefulSet's.
+    static func identity(of object: Message) -> String? {
+        guard let pod = CoreV1.Pod(object) else { return nil }
+        if pod.metadata.controllerReference?.kind == "DaemonSet" { return pod.daemonNode }
+        return pod.metadata.name.isEmpty ? nil : pod.metadata.name
+    }
+
+    /// Returns whether `object` may be created now. Without one, whether any may.
+    mutating func take(_ object: Message?, bytes size: Int) -> Bool {
+        let isPaused: Bool = !pausedIdentities.isEmpty && pausedIdentities.contains(object.flatMap(Self.identity) ?? "")
+        hasPostponed = hasPostponed || isPaused || count <= 0 || bytes <= 0
+        guard !isPaused, count > 0, bytes > 0 else { return false }
+        count -= object == nil ? 0 : 1
+        bytes -= size
+        return true
     }
 }

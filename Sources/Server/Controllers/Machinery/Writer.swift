@@ -43,7 +43,7 @@ extension Writer {
     @discardableResult
     func perform(_ decision: Decision) async throws(APIError) -> Duration? {
         if let pause = decision.requeueAfter { Reads.current?.expire(after: pause) }
-        if let awaited = decision.awaited { Attempt.current?.note(awaited: awaited) }
+        if let awaited = decision.awaited { Attempt.current?.note { $0.awaited = awaited } }
         try await perform(decision.writes)
         return decision.requeueAfter
     }
@@ -73,13 +73,12 @@ extension Writer {
 
     private func execute(_ write: Write) async -> Outcome {
         let attempt: Attempt? = Attempt.current
-        let allowance: CreationAllowance? = attempt?.allowance
         switch write {
         case .together(let writes): return await execute(together: writes)
         case .ordered(let writes): return await execute(writes, areOrdered: true)
-        case .deferred where allowance?.hasRefused == true: return Outcome(isPostponed: true)
+        case .deferred where attempt?.postpones(nil) == true: return Outcome(isPostponed: true)
         case .deferred(let make): return await execute(make())
-        case .create(let object, _) where allowance?.admits(object) == false: return Outcome(isPostponed: true)
+        case .create(let object, _) where attempt?.postpones(object) == true: return Outcome(isPostponed: true)
         default: break
         }
         do throws(APIError) {
@@ -110,8 +109,7 @@ extension Writer {
     /// fails, so that a full quota costs few requests, and those that are always refused do not hide the others.
     private func execute(together writes: [Write]) async -> Outcome {
         var all = Outcome()
-        // Creations that never last must not hide the others either.
-        var writes = Attempt.current?.allowance.isProbe == true ? writes.shuffled() : writes
+        var writes = writes
         for batch in SlowStart.batches(of: writes.count, batchMax: Writer.concurrencyMax) {
             let hadFailed: Bool = all.failure != nil
             var hasProgressed: Bool = false
@@ -125,7 +123,7 @@ extension Writer {
             if all.isComplete { continue }
             if isAborted { break }
             guard writes.allSatisfy(\.isCreation) else { continue }
-            if all.isPostponed || Self.areIdentical(writes) || hadFailed && !hasProgressed { break }
+            if Self.areIdentical(writes) || hadFailed && !hasProgressed { break }
             writes[batch.upperBound...].shuffle()
         }
         return all
@@ -182,6 +180,7 @@ extension Writer {
     ) async throws(APIError) -> Trace? {
         let address = ResourceAddress(object.type, namespace: object.objectMeta.namespace)
         do throws(APIError) {
+            try Attempt.current?.takeRoom(for: object)
             let created = try await client.create(object, at: address, Writer.options)
             announcement?.succeeded(created.objectMeta.name).map(events.record)
             return .created(sent: object, stored: created)
@@ -196,14 +195,13 @@ extension Writer {
     private func update(_ object: Message, at address: ResourceAddress, by patch: Patch? = nil) async throws(APIError)
         -> Trace
     {
-        let attempt: Attempt? = Attempt.current
-        try attempt?.admit(object, at: address)
         let written: Message =
             if let patch { try await client.patch(address, patch, Writer.options) } else {
                 try await client.update(object, at: address, Writer.options)
             }
         let version: String = written.objectMeta.resourceVersion
-        if version != object.objectMeta.resourceVersion { attempt?.note(object, at: address, version: version) }
+        let isChanged: Bool = version != object.objectMeta.resourceVersion
+        if isChanged { Attempt.current?.note { $0.updates.append((object, address, version)) } }
         return trace(of: written, after: object)
     }
 
@@ -212,7 +210,7 @@ extension Writer {
         // The write that removes an object can return the revision before it.
         let isRemoved: Bool = metadata.isBeingDeleted && metadata.finalizers.isEmpty
         if metadata.resourceVersion == object.objectMeta.resourceVersion, !isRemoved {
-            Attempt.current?.note(unchanged: object)
+            Attempt.current?.note { $0.unchanged = $0.unchanged ?? object }
         }
         return .written(written)
     }

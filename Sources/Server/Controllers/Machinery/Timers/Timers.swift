@@ -114,11 +114,14 @@ final class Timers: Sendable {
         guard parts.count == 3, case .map(let fields) = value else {
             return logger.warning("the timers of \(record.name) start again, because their record cannot be read")
         }
+        let id: RecordID = RecordID(table: parts[0], key: ObjectKey(namespace: parts[1], name: parts[2]))
+        // Version 0.3.0 has stored these. A record without timers is deleted.
+        if id.table.hasSuffix(".brakes") { return noteChange(id) }
         let writtenAt: Duration = clock.time(of: record.revision)
         var starts: TimerTable.Starts = [:]
         for field in fields.entries {
             if case .int(let milliseconds) = field.value { starts[field.key] = writtenAt - .milliseconds(milliseconds) }
         }
-        table(parts[0]).restore(starts, of: ObjectKey(namespace: parts[1], name: parts[2]))
+        table(id.table).restore(starts, of: id.key)
     }
 }

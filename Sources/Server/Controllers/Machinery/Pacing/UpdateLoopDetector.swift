@@ -2,23 +2,19 @@ import APIClient
 import Kubernetes
 import Wire
 
-/// Delays an update that the work on one key has made many times in a row, because something undoes it each time. Any
-/// other update of the object passes at once.
-struct RepetitionBrake: Sendable {
+/// Finds the updates that one key makes many times in a row, because something undoes them each time.
+struct UpdateLoopDetector: Sendable {
     private struct Entry {
         /// The last update that has changed the object.
         var object: Message
-        var repetitions: Int = 0
         var since: Duration
         var writtenAt: Duration
-
-        var pause: Duration {
-            let excess: Int = repetitions - RepetitionBrake.repetitionsMax
-            return excess < 0 ? .zero : min(.milliseconds(250) * (1 << min(excess, 8)), Retry.pauseMax)
-        }
+        var repetitions: Int = 0
+        /// The key's progress at the last repetition.
+        var progress: Int?
     }
 
-    private static let repetitionsMax: Int = 10
+    private static let repetitionsMin: Int = 10
     /// Most keys write fewer updates, and their objects are not kept.
     private static let freeCount: Int = 8
     private static let entriesMax: Int = 16
@@ -26,37 +22,30 @@ struct RepetitionBrake: Sendable {
     private var count: Int = 0
     private var entries: [ResourceAddress: Entry] = [:]
 
-    /// Since when an update has been repeated; nil unless one is delayed at the moment.
-    func engagedAt(now: Duration) -> Duration? {
-        entries.values.filter { $0.pause > .zero && now - $0.writtenAt < Retry.pauseMax * 2 }.map(\.since).min()
+    /// Nil unless the key loops.
+    func since(now: Duration) -> Duration? {
+        entries.values.filter { $0.repetitions >= Self.repetitionsMin && now - $0.writtenAt < ReconcileHistory.memory }
+            .map(\.since).min()
     }
 
-    /// Returns how long an update must wait; nil if it need not.
-    func hold(_ object: Message, at address: ResourceAddress, now: Duration) -> Duration? {
-        guard let entry = entries[address], entry.writtenAt + entry.pause > now,
-            Self.isSame(object, entry.object, at: address)
-        else { return nil }
-        return entry.writtenAt + entry.pause - now
-    }
-
-    /// Records an update that has changed its object. Returns whether its repetition will be delayed.
-    mutating func record(_ object: Message, at address: ResourceAddress, now: Duration) -> Bool {
+    /// Records an update that has changed its object. Returns whether it is part of a loop.
+    mutating func record(_ object: Message, at address: ResourceAddress, now: Duration, progress: () -> Int) -> Bool {
         count += 1
         guard count > Self.freeCount else { return false }
-        guard var entry = entries[address], now - entry.writtenAt < Retry.pauseMax * 2 else {
+        guard var entry = entries[address], now - entry.writtenAt < ReconcileHistory.memory else {
             if entries.count >= Self.entriesMax { entries = entries.filter { $0.value.repetitions > 0 } }
             if entries.count < Self.entriesMax { entries[address] = Entry(object: object, since: now, writtenAt: now) }
             return false
         }
         let isRepeated: Bool = Self.isSame(object, entry.object, at: address)
+        if isRepeated, case let new = progress(), exchange(&entry.progress, with: new) != new { entry.repetitions = 0 }
         // An update that has the current second in it differs now and then.
-        entry.repetitions =
-            isRepeated ? min(entry.repetitions + 1, 2 * Self.repetitionsMax) : max(0, entry.repetitions - 1)
-        if entry.repetitions == 0 { entry.since = now }
+        entry.repetitions = min(max(0, entry.repetitions + (isRepeated ? 1 : -1)), 2 * Self.repetitionsMin)
+        if entry.repetitions <= 1 { entry.since = now }
         entry.object = object
         entry.writtenAt = now
         entries[address] = entry
-        return isRepeated && entry.pause > .zero
+        return isRepeated && entry.repetitions >= Self.repetitionsMin
     }
 
     /// Ignores annotations and the status, since an update carries along what others have written there.

@@ -1,0 +1,137 @@
+import APIClient
+import Kubernetes
+import Synchronization
+import Wire
+
+/// Wakes the keys that a quota has refused, in all controllers, when the quota has room for them.
+final class QuotaWaitQueues: Sendable {
+    /// A key in the queue of one control loop.
+    struct Owner: Hashable, Sendable {
+        let key: ObjectKey
+        let workers: Workers<ObjectKey>
+
+        static func == (a: Owner, b: Owner) -> Bool { a.key == b.key && a.workers === b.workers }
+        func hash(into hasher: inout Hasher) { hasher.combine(key) }
+    }
+
+    private typealias Queue = QuotaWaitQueue<Owner>
+
+    private let informers: InformerSet
+    private let time: any TimeSource
+    private let namespaces: Workers<String>
+    /// By namespace.
+    private let queues: Mutex<[String: Queue]> = Mutex([:])
+    /// Nothing is watched before.
+    private let isNeeded: Latch = Latch()
+
+    init(_ informers: InformerSet, time: any TimeSource) {
+        self.informers = informers
+        self.time = time
+        namespaces = Workers(time: time)
+    }
+
+    var statistics: WorkQueueStatistics { namespaces.statistics }
+    private var quotas: Informer { informers.informer(CoreV1.ResourceQuota.messageType, .namespace) }
+
+    /// Returns how many owners wait in the namespace.
+    func refuse(_ owner: Owner, _ need: QuotaShortage, object: Message?, arrival: Duration) -> Int {
+        let workload: WorkloadKey = WorkloadKey(object?.type, owner.key, informers)
+        let created: Timestamp = (workload.object(informers) ?? object)?.objectMeta.creationTimestamp ?? time.now
+        let waiter: Queue.Waiter = Queue.Waiter(need: need, workload: workload, rank: (created, arrival))
+        queues.withLock { $0[owner.key.namespace, default: Queue()].refuse(owner, waiter, now: time.uptime) }
+        isNeeded.open()
+        return change(owner.key.namespace) { _ in true }
+    }
+
+    func leave(_ owner: Owner) { change(owner.key.namespace) { $0.leave(owner) } }
+
+    /// Removes the owners of a loop that has ended.
+    func leave(allOf workers: Workers<ObjectKey>) {
+        queues.withLock { $0.values.flatMap { $0.waiters.keys.filter { $0.workers === workers } } }.forEach(leave)
+    }
+
+    /// Returns what a waiting owner needs and the room that it may use; nil if none of that is reserved for others.
+    func limit(for owner: Owner) -> (need: QuotaShortage, room: QuotaRoom)? {
+        guard let queue = queues.withLock({ $0[owner.key.namespace] }), !queue.reservations.isEmpty,
+            let waiter = queue.waiters[owner]
+        else { return nil }
+        let room: QuotaRoom = room(in: owner.key.namespace)
+        let part: QuotaRoom = queue.reservations.part(of: room, for: waiter.workload)
+        return waiter.need.amounts.keys.allSatisfy { part.amounts[$0] == room.amounts[$0] } ? nil : (waiter.need, part)
+    }
+
+    /// Runs until the task is cancelled.
+    func run() async {
+        await isNeeded.wait()
+        guard !Task.isCancelled else { return }
+        let pods: Informer = informers.informer(CoreV1.Pod.messageType)
+        pods.onChange { [weak self, unowned pods] in self?.note($0, in: pods) }
+        quotas.onChange { [weak self] in self?.change($0.key.namespace) { _ in true } }
+        informers.informer(CoreV1.LimitRange.messageType).onChange { [weak self] range in
+            // It can change what each owner needs. The delay lets the admission of every member see it.
+            let queue: Queue? = self?.queues.withLock { $0[range.key.namespace] }
+            for owner in (queue?.waiters ?? [:]).keys { owner.workers.add(owner.key, after: .seconds(1)) }
+        }
+        await quotas.waitUntilSynced()
+        await namespaces.run(count: 1) { [self] namespace in
+            let room: QuotaRoom = room(in: namespace)
+            let turn: (owners: [Owner], delay: Duration?)? = queues.withLock { queues in
+                guard var queue = queues.removeValue(forKey: namespace) else { return nil }
+                defer { if !queue.waiters.isEmpty || !queue.reservations.isEmpty { queues[namespace] = queue } }
+                queue.reservations.expire(room, now: time.uptime) { $0.lackingCount(informers) }
+                return queue.call(room, now: time.uptime)
+            }
+            for owner in turn?.owners ?? [] { owner.workers.add(owner.key) }
+            return turn?.delay.map { .requeue(after: $0) } ?? .done
+        }
+    }
+
+    /// Reserves the room of a pod that has ended or is gone, and counts a new pod as a replacement.
+    private func note(_ event: ObjectChange, in pods: Informer) {
+        change(event.key.namespace) { queue in
+            queue.podsRevision = max(queue.podsRevision, pods.revision)
+            let live = [event.old, event.new].compactMap { $0 }.filter { CoreV1.Pod($0)?.hasEnded == false }
+            guard live.count == 1, let pod = live.first, let owner = pod.objectMeta.controllerReference else {
+                return queue.podsLagSince != nil
+            }
+            let key: ObjectKey = ObjectKey(namespace: event.key.namespace, name: owner.name)
+            let workload: WorkloadKey = WorkloadKey(Schema.kind(owner.apiVersion, owner.kind), key, informers)
+            if event.old == nil {
+                queue.reservations.replace(in: workload, at: ResourceVersion(pod.objectMeta.resourceVersion))
+            } else if !queue.waiters.isEmpty {
+                queue.reservations.free(usage(of: pod), of: workload, now: time.uptime)
+            }
+            return true
+        }
+    }
+
+    /// Changes a queue that exists. If `body` returns true, reviews it soon, and returns its length.
+    @discardableResult
+    private func change(_ namespace: String, _ body: (inout Queue) -> Bool) -> Int {
+        let count: Int? = queues.withLock { all in
+            all.index(forKey: namespace).flatMap { body(&all.values[$0]) ? all.values[$0].waiters.count : nil }
+        }
+        if let count { namespaces.add(namespace, after: ControllerLoop.delay(objectCount: count / 4)) }
+        return count ?? 0
+    }
+
+    private func usage(of pod: Message) -> [QuotaResource: Quantity] {
+        let used: [String: Quantity] = QuotaUsage.of(pod, now: time.now)
+        let all: [CoreV1.ResourceQuota] = quotas.views(CoreV1.ResourceQuota.self, .namespace, pod.objectMeta.namespace)
+        return all.filter { $0.includes(pod) }.reduce(into: [:]) { usage, quota in
+            for (name, amount) in used { usage[QuotaResource(quota: quota.metadata.name, name: name)] = amount }
+        }
+    }
+
+    private func room(in namespace: String) -> QuotaRoom {
+        var room: QuotaRoom = QuotaRoom()
+        for quota in quotas.views(CoreV1.ResourceQuota.self, .namespace, namespace) {
+            let used: [String: Quantity] = quota.status.used
+            for (name, limit) in quota.status.hard {
+                room.amounts[QuotaResource(quota: quota.metadata.name, name: name)] = limit - (used[name] ?? .zero)
+            }
+            room.revision = max(room.revision, ResourceVersion(quota.metadata.resourceVersion) ?? room.revision)
+        }
+        return room
+    }
+}

@@ -1,0 +1,205 @@
+"""Healthy workloads that look like loops, or that share a full quota with waiting Jobs."""
+
+import pytest
+
+from api_requests import request
+from plane import ControlPlane
+from waiting import eventually
+
+APPS, BATCH = "/apis/apps/v1", "/apis/batch/v1"
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    plane = ControlPlane(tmp_path_factory.mktemp("healthy"), "--simulated-nodes", "3")
+    plane.start()
+    yield plane
+    plane.stop()
+
+
+class Space:
+    """A namespace, and what a user does in it."""
+
+    def __init__(self, plane, name):
+        self.plane, self.name = plane, name
+        assert request(plane, "POST", "/api/v1/namespaces", {"metadata": {"name": name}})[0] == 201
+        eventually(lambda: self.get("serviceaccounts/default"))
+
+    def call(self, method, path, body=None, group="/api/v1"):
+        status, answer = request(self.plane, method, f"{group}/namespaces/{self.name}/{path}", body)
+        assert status // 100 == 2, answer
+        return answer
+
+    def get(self, path, group="/api/v1"):
+        return self.call("GET", path, group=group)
+
+    def create(self, resource, name, group="/api/v1", **spec):
+        self.call("POST", resource, {"metadata": {"name": name}, "spec": spec}, group)
+
+    def change(self, path, edit, group="/api/v1"):
+        def attempt():
+            found = self.get(path, group)
+            edit(found)
+            return self.call("PUT", path, found, group)
+
+        eventually(attempt)
+
+    def workload(self, resource, name, pod=None, **spec):
+        self.create(
+            resource, name, APPS, selector={"matchLabels": {"app": name}}, template=pod or template(name), **spec
+        )
+
+    def quota(self, hard):
+        self.create("resourcequotas", "team", hard=hard)
+        eventually(lambda: self.get("resourcequotas/team")["status"]["used"])
+
+    def pods(self, app):
+        return self.get(f"pods?labelSelector=app%3D{app}")["items"]
+
+    def ready(self, app):
+        return [
+            pod
+            for pod in self.pods(app)
+            if "deletionTimestamp" not in pod["metadata"]
+            and any((one["type"], one["status"]) == ("Ready", "True") for one in pod["status"].get("conditions", []))
+        ]
+
+    def events(self, reason):
+        return self.get(f"events?fieldSelector=reason%3D{reason}")["items"]
+
+
+@pytest.fixture
+def space(cluster):
+    count = len(cluster.get("/api/v1/namespaces")["items"])
+    return Space(cluster, f"space-{count}")
+
+
+def template(app, simulated=None, **spec):
+    annotations = {f"simulated.martlet.dev/{name}": value for name, value in (simulated or {}).items()}
+    return {
+        "metadata": {"labels": {"app": app}, "annotations": annotations},
+        "spec": {"containers": [{"name": "main", "image": "web:1"}], **spec},
+    }
+
+
+def fill_quota(space, count):
+    """Leaves a Job two pods beside `count` of the workload `web`. The Job wants more."""
+    eventually(lambda: len(space.ready("web")) == count)
+    space.quota({"pods": str(count + 2)})
+    space.create(
+        "jobs",
+        "batch",
+        BATCH,
+        parallelism=20,
+        completions=20,
+        template=template("batch", {"run-duration": "1h"}, restartPolicy="Never"),
+    )
+    eventually(lambda: len(space.ready("batch")) == 2 and space.events("FailedCreate"))
+    eventually(lambda: space.get("jobs/batch", BATCH)["status"]["ready"] == 2)
+
+
+@pytest.mark.parametrize(
+    ("resource", "count", "spec"),
+    [
+        ("deployments", 8, {"replicas": 8, "strategy": {"type": "Recreate"}}),
+        ("deployments", 8, {"replicas": 8}),
+        ("deployments", 3, {"replicas": 3, "strategy": {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}}),
+        ("statefulsets", 3, {"replicas": 3}),
+        ("daemonsets", 3, {}),
+    ],
+    ids=["recreate", "surge", "no-surge", "stateful", "daemon"],
+)
+def test_a_rollout_keeps_its_room_beside_a_waiting_job(space, resource, count, spec):
+    space.workload(resource, "web", **spec)
+    fill_quota(space, count)
+    space.change(
+        f"{resource}/web", lambda it: it["spec"]["template"]["spec"]["containers"][0].update(image="web:2"), APPS
+    )
+    eventually(
+        lambda: (
+            len(space.pods("batch")) > 2
+            or sum(pod["spec"]["containers"][0]["image"] == "web:2" for pod in space.ready("web")) == count
+        )
+    )
+    assert len(space.pods("batch")) == 2
+
+
+def test_an_evicted_pod_is_replaced_and_unneeded_room_goes_to_the_job(space):
+    space.workload("deployments", "web", replicas=4)
+    fill_quota(space, 4)
+    name = space.ready("web")[0]["metadata"]["name"]
+    space.call(
+        "POST", f"pods/{name}/eviction", {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
+    )
+    eventually(
+        lambda: len(space.pods("batch")) > 2 or sum(pod["metadata"]["name"] != name for pod in space.ready("web")) == 4
+    )
+    assert len(space.pods("batch")) == 2
+    space.change("deployments/web", lambda it: it["spec"].update(replicas=2), APPS)
+    eventually(lambda: len(space.ready("batch")) == 4)
+    space.call("DELETE", "deployments/web", group=APPS)
+    eventually(lambda: len(space.ready("batch")) == 6)
+
+
+def test_a_changed_limit_range_wakes_all_that_wait(space):
+    """Among so many, the ReplicaSet would try again by itself only after four minutes."""
+    space.quota({"requests.cpu": "1"})
+    space.create("limitranges", "defaults", limits=[{"type": "Container", "defaultRequest": {"cpu": "2"}}])
+    large = template("large", restartPolicy="Never")
+    large["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "2"}}
+    for number in range(25):
+        space.create("jobs", f"large-{number}", BATCH, template=large)
+    space.workload("replicasets", "web")
+    eventually(lambda: space.get("replicasets/web", APPS)["status"]["conditions"])
+    space.change("limitranges/defaults", lambda it: it["spec"]["limits"][0].update(defaultRequest={"cpu": "100m"}))
+    eventually(lambda: space.ready("web"))
+
+
+def test_a_warm_pool_is_no_loop(space):
+    space.workload("replicasets", "pool", template("pool", {"start-delay": "500ms"}), replicas=3)
+    for _ in range(60):
+        eventually(lambda: space.get("replicasets/pool", APPS)["status"]["readyReplicas"])
+        name = eventually(lambda: space.ready("pool"))[0]["metadata"]["name"]
+        space.change(f"pods/{name}", lambda pod: pod["metadata"]["labels"].update(app="taken"))
+    eventually(lambda: len(space.ready("pool")) == 3)
+    assert not space.events("NoProgress")
+
+
+def test_annotating_a_deployment_is_no_loop(space):
+    space.workload("deployments", "web", replicas=0)
+    for number in map(str, range(40)):
+        space.change(
+            "deployments/web", lambda it, n=number: it["metadata"].setdefault("annotations", {}).update(n=n), APPS
+        )
+        eventually(lambda n=number: space.get("replicasets", APPS)["items"][0]["metadata"]["annotations"]["n"] == n)
+    assert not space.events("NoProgress")
+
+
+def test_bad_nodes_keep_no_daemon_off_new_ones(space):
+    """Runs last, because it adds nodes."""
+
+    def add_node(name, system):
+        assert (
+            request(
+                space.plane,
+                "POST",
+                "/api/v1/nodes",
+                {
+                    "metadata": {
+                        "name": name,
+                        "labels": {"kubernetes.io/os": system},
+                        "annotations": {"simulated.martlet.dev/node": "true"},
+                    }
+                },
+            )[0]
+            == 201
+        )
+
+    for number in range(40):
+        add_node(f"windows-{number}", "windows")
+    space.workload("daemonsets", "agent", template("agent", {"strict": "true"}, os={"name": "linux"}))
+    eventually(lambda: space.events("NoProgress"))
+    for number in range(8):
+        add_node(f"new-{number}", "linux")
+        # Two random creations in ten seconds would need 200 seconds for each node on average.
+        eventually(lambda name=f"new-{number}": any(pod["spec"]["nodeName"] == name for pod in space.ready("agent")))
