@@ -78,6 +78,18 @@ struct QuantityTests {
         #expect(try (Quantity(parsing: "0") - Quantity(parsing: "1Gi")).text == "-1Gi")
     }
 
+    @Test("can be read again, and so can their sums")
+    func readable() throws {
+        let digits = ["1", "50", "1000", "-1001", "1.5", "0.001", String(repeating: "9", count: 40)]
+        let suffixes = ["", "n", "E", "e36", "e1073741823", "e1073741824", "e-1073741824"]
+        let quantities = try digits.flatMap { number in try suffixes.map { try Quantity(parsing: number + $0) } }
+        for a in quantities {
+            for result in [a] + quantities.flatMap({ [a + $0, a - $0] }) {
+                #expect(try Quantity(parsing: result.text) == result)
+            }
+        }
+    }
+
     @Test("never trap, whatever the digits", arguments: [200, 3000])
     func long(digits: Int) throws {
         let nines = String(repeating: "9", count: digits)

@@ -5,6 +5,9 @@ struct ParsedQuantity {
     /// Kubernetes keeps texts of up to 18 digits that are nearly canonical, such as `+5` and `1.500`.
     private(set) var keepsText = false
 
+    /// Larger exponents have no use, and the sum of two must not overflow.
+    static let exponentMax: Int = 1 << 30
+
     /// Zero.
     init() {}
 
@@ -129,9 +132,6 @@ private struct QuantitySuffix {
     var powerOfTen = 0
     var powerOfTwo = 0
 
-    /// Larger exponents have no use, and the sum of two must not overflow.
-    private static let exponentMax = 1 << 30
-
     /// Nil if there is no such suffix.
     init?(_ bytes: some Collection<UInt8>) {
         guard let first = bytes.first else { return }
@@ -145,7 +145,7 @@ private struct QuantitySuffix {
         } else {
             guard first == UInt8(ascii: "e") || first == UInt8(ascii: "E"),
                 let power = Int(String(decoding: tail, as: UTF8.self)),
-                (-Self.exponentMax...Self.exponentMax).contains(power)
+                (-ParsedQuantity.exponentMax...ParsedQuantity.exponentMax).contains(power)
             else { return nil }
             (format, powerOfTen) = (.decimalExponent, power)
         }

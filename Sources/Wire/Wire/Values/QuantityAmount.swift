@@ -111,10 +111,14 @@ private func powerOfTen(_ exponent: Int) -> Int128 {
 }
 
 extension Quantity.Amount {
-    /// The text in canonical form: no fraction, and as few digits as the units allow.
+    /// The text in canonical form: no fraction, and as few digits as the units allow. Every such text can be parsed.
     func canonicalText(_ format: Quantity.Format) -> String {
         if isZero { return "0" }
-        let number = rounded(toExponent: -9).withoutTrailingZeros()
+        var number = rounded(toExponent: -9)
+        while number.mantissa.magnitude > Self.mantissaReadMax {
+            number = number.rounded(toExponent: number.exponent + 1)
+        }
+        number = number.withoutTrailingZeros()
         switch format {
         case .binarySI: return number.binaryText() ?? number.decimalText()
         case .decimalSI: return number.decimalText()
@@ -145,8 +149,13 @@ extension Quantity.Amount {
         return "\(number.mantissa)\(decimalSuffixes[number.exponent / 3 + 3])"
     }
 
+    /// Saturates at the largest exponent that can be parsed.
     private func exponentText() -> String {
-        let number = inThousands()
+        let exponentMax: Int = ParsedQuantity.exponentMax / 3 * 3
+        let number = inThousands().raised(toExponent: exponentMax)
+        guard number.exponent <= exponentMax else {
+            return "\(mantissa.signum() * Self.mantissaReadMax * 100)e\(exponentMax)"
+        }
         return number.exponent == 0 ? "\(number.mantissa)" : "\(number.mantissa)e\(number.exponent)"
     }
 
