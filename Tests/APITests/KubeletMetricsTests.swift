@@ -90,7 +90,7 @@ struct KubeletMetricsTests {
     @Test(
         "are refused if a line has no value",
         arguments: [
-            "node_cpu_usage_seconds_total", "node_cpu_usage_seconds_total NaN", "node_cpu_usage_seconds_total -1",
+            "node_cpu_usage_seconds_total", "node_cpu_usage_seconds_total none",
             "node_cpu_usage_seconds_total 1 x", "node_cpu_usage_seconds_total 1 2 3",
             "container_start_time_seconds{pod=\"a 1", "container_start_time_seconds{pod} 1",
             "container_start_time_seconds{pod=\"a\\",
@@ -99,6 +99,18 @@ struct KubeletMetricsTests {
         #expect(throws: KubeletMetrics.Malformed(line: line)) {
             try KubeletMetrics(text: Array(line.utf8), now: Self.now)
         }
+    }
+
+    @Test("lose only the pod of an impossible value", arguments: ["NaN", "-1", "+Inf"])
+    func impossible(value: String) throws {
+        let text = """
+            \(Self.text(at: 20, cpu: 1))
+            container_start_time_seconds{container="main",namespace="a",pod="web"} \(value)
+            container_memory_working_set_bytes{container="main",namespace="a",pod="half"} \(value)
+            """
+        #expect(
+            try KubeletMetrics(text: Array(text.utf8), now: Self.now)
+                == KubeletMetrics(text: Array(Self.text(at: 20, cpu: 1).utf8), now: Self.now))
     }
 
     @Test("take values of any size, and escaped labels")

@@ -262,6 +262,15 @@ def test_huge_pods_fill_a_node_until_they_are_deleted(cluster):
     assert "nodeName" not in read(cluster, DEFAULT + "/pods/large")["spec"]
 
 
+def test_a_saturated_request_fits_no_node(cluster):
+    node = {"metadata": {"name": "huge", "labels": {"size": "huge"}}}
+    node["status"] = {"allocatable": {"cpu": "1", "memory": "10E", "pods": "10"}}
+    assert ask(cluster, "POST", "/api/v1/nodes", node)[0] == 201
+    selection = {"nodeSelector": {"size": "huge"}, "tolerations": [{"operator": "Exists"}]}
+    create(cluster, DEFAULT + "/pods", "larger", spec=requesting("50E", **selection))
+    status_when(cluster, DEFAULT + "/pods/larger", lambda status: "Insufficient memory" in json.dumps(status))
+
+
 def test_a_budget_over_huge_deployments_saturates(cluster):
     for name in ("one", "two"):
         deploy(cluster, name, ANY_POD)

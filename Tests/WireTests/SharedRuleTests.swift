@@ -48,6 +48,16 @@ import Wire
         #expect(metadata.controllerReference?.name == "controller")
     }
 
+    @Test("a negative amount in a pod's status counts as none")
+    func negativeAmounts() throws {
+        var pod = pod(("PodResizePending", "True"))
+        pod.status.conditions[0].reason = "Infeasible"
+        pod.spec.containers = [CoreV1.Container { $0.resources.requests = ["memory": Quantity(1000)] }]
+        let given = CoreV1.ResourceRequirements { $0.requests = ["memory": Quantity(-5000)] }
+        pod.status.containerStatuses = [CoreV1.ContainerStatus { $0.resources = given }]
+        #expect(PodAmounts(pod).requests == ["memory": .zero])
+    }
+
     @Test("a number saturates at the width of its field")
     func narrowFields() throws {
         var budget = PolicyV1.PodDisruptionBudget()

@@ -76,7 +76,9 @@ public struct PodAmounts: Sendable {
         _ wanted: [String: Quantity], _ actual: [String: Quantity]?, _ allocated: [String: Quantity]?
     ) -> [String: Quantity] {
         guard let actual else { return wanted }
-        let given = actual.merging(allocated ?? [:], uniquingKeysWith: larger)
+        var given = actual.merging(allocated ?? [:], uniquingKeysWith: larger)
+        // Nothing validates a status, and a negative amount would free what other pods use.
+        for (name, amount) in given where amount.text.hasPrefix("-") { given[name] = .zero }
         return isInfeasible ? given : given.merging(wanted, uniquingKeysWith: larger)
     }
 }

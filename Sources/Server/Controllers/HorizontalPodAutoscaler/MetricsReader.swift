@@ -33,7 +33,7 @@ struct MetricsReader: Sendable {
         let path = "/apis/metrics.k8s.io/v1beta1/namespaces/\(namespace)/pods"
         do throws(MetricError) {
             let list = try await list(path, [("labelSelector", selector)], of: "resource")
-            return .usage(of: resource, container: container, in: list)
+            return try .usage(of: resource, container: container, in: list)
         } catch { throw MetricError("unable to get metrics for resource \(resource): \(error)") }
     }
 
@@ -41,7 +41,7 @@ struct MetricsReader: Sendable {
         do throws(MetricError) {
             let query = [("labelSelector", selector), ("metricLabelSelector", try metric.selectorText)]
             let path = try await customPath("namespaces/\(namespace)/pods/*/\(metric.name)")
-            return .described(in: try await list(path, query, of: "custom"))
+            return try .described(in: await list(path, query, of: "custom"))
         } catch { throw MetricError("unable to get metric \(metric.name): \(error)") }
     }
 
@@ -57,7 +57,7 @@ struct MetricsReader: Sendable {
             }
             let path = try await customPath("namespaces/\(namespace)/\(place)/\(source.metric.name)")
             let found = try await list(path, [("metricLabelSelector", try source.metric.selectorText)], of: "custom")
-            guard found.items("items").count == 1, case .pods(let values, _) = MetricValues.described(in: found),
+            guard found.items("items").count == 1, case .pods(let values, _) = try MetricValues.described(in: found),
                 let value = values.first?.value
             else {
                 throw MetricError(
@@ -79,7 +79,7 @@ struct MetricsReader: Sendable {
         do throws(MetricError) {
             let query = [("labelSelector", try metric.selectorText)]
             let values: Value = try await list(path, query, of: "external")
-            return .external(in: values, isAverage: source.target.averageValue != nil)
+            return try .external(in: values, isAverage: source.target.averageValue != nil)
         } catch {
             throw MetricError(
                 "unable to get external metric \(namespace)/\(metric.name)/\(metric.goSelector): \(error)")

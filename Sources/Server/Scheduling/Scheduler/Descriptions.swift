@@ -16,7 +16,8 @@ extension NodeDescription {
             name: node.metadata.name, labels: Labels(of: node.metadata),
             taints: node.spec.taints.compactMap(Taint.init),
             isUnschedulable: node.spec.unschedulable,
-            allocatable: ResourceAmounts(node.status.allocatable), features: Set(node.status.declaredFeatures))
+            allocatable: ResourceAmounts(node.status.allocatable, atMost: .max - 1),
+            features: Set(node.status.declaredFeatures))
         images = node.status.images.flatMap { image in
             image.names.map { NodeImage(ImageNames.shared.unique($0), sizeBytes: SaturatingInt(image.sizeBytes)) }
         }
@@ -34,16 +35,19 @@ extension Taint {
 
 extension ResourceAmounts {
     /// A negative amount counts as none. Metrics, dumps and the statuses of pods can have one.
-    init(_ amounts: [String: Quantity]) {
+    ///
+    /// - Parameter limit: A node's is below the largest number, so that a saturated request fits nowhere.
+    init(_ amounts: [String: Quantity], atMost limit: SaturatingInt = .max) {
+        func limited(_ amount: SaturatingInt) -> SaturatingInt { min(max(amount, 0), limit) }
         self.init()
         var others: [ExtendedAmount] = []
         for (name, quantity) in amounts {
             switch name {
-            case "cpu": milliCPU = max(quantity.milliunits, 0)
-            case "memory": memoryBytes = max(quantity.units, 0)
-            case "ephemeral-storage": ephemeralStorageBytes = max(quantity.units, 0)
-            case "pods": pods = max(quantity.units, 0)
-            default: others.append(ExtendedAmount(name, max(quantity.units, 0)))
+            case "cpu": milliCPU = limited(quantity.milliunits)
+            case "memory": memoryBytes = limited(quantity.units)
+            case "ephemeral-storage": ephemeralStorageBytes = limited(quantity.units)
+            case "pods": pods = limited(quantity.units)
+            default: others.append(ExtendedAmount(name, limited(quantity.units)))
             }
         }
         for other in others.sorted(by: { $0.name < $1.name }) { self[other.name] = other.amount }

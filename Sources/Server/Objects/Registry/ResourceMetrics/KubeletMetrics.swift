@@ -73,6 +73,7 @@ package struct KubeletMetrics: Equatable, Sendable {
         case .nodeMemory, .containerMemory: point.memoryBytes = sample.scaled(by: 1)
         case .containerStart:
             let nanoseconds = sample.scaled(by: 1e9)
+            guard nanoseconds > 0 else { break }
             point.startedAt = Timestamp(
                 seconds: nanoseconds / 1_000_000_000, nanoseconds: Int32(nanoseconds % 1_000_000_000))
         }
@@ -85,6 +86,7 @@ package struct KubeletMetrics: Equatable, Sendable {
     /// What follows the name of a metric: `{pod="a"} 1.5 1700000000000`.
     private struct Sample {
         var labels: [String: String] = [:]
+        /// 0, which means unknown, in place of an impossible value.
         let value: Double
         let time: Timestamp
 
@@ -98,10 +100,8 @@ package struct KubeletMetrics: Equatable, Sendable {
             }
             let words = rest.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") || $0 == UInt8(ascii: "\r") }
                 .map { String(decoding: $0, as: UTF8.self) }
-            guard (1...2).contains(words.count), let value = Double(words[0]), value.isFinite, value >= 0 else {
-                return nil
-            }
-            self.value = value
+            guard (1...2).contains(words.count), let value = Double(words[0]) else { return nil }
+            self.value = value.isFinite && value > 0 ? value : 0
             guard words.count == 2 else {
                 time = now
                 return

@@ -90,7 +90,7 @@ struct Extenders: Sendable {
             let entry = try ExtenderResult(Array(element))
             let number = String(decoding: entry["score"].prefix { $0 > UInt8(ascii: " ") }, as: UTF8.self)
             if number.isEmpty || number == "null" { continue }
-            guard let score = Int32(number) else {
+            guard let score = Int64(number) else {
                 throw ExtenderFailure(
                     description: "the extender at \(extender.url) has sent a score that is no integer")
             }
