@@ -59,6 +59,24 @@ struct ResourceQuotaTests {
         #expect(try await used(world, "configmaps") == "0")
     }
 
+    @Test("can be changed by a write that only their usage overtakes, and lose none of it")
+    func overtaken() async throws {
+        let world = try await World()
+        try await quota(world, #""configmaps":"1000""#, used: #""configmaps":"0""#)
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for writer in 0..<8 {
+                group.addTask { for number in 0..<20 { try await world.must(map("m\(writer)-\(number)")) } }
+            }
+            for limit in 1001...1020 {
+                let written = try await world.must(
+                    .merge("\(quotas)/q/status", #"{"status":{"hard":{"configmaps":"\#(limit)"}}}"#))
+                #expect(written["status.hard.configmaps"] == "\(limit)")
+            }
+            try await group.waitForAll()
+        }
+        #expect(try await used(world, "configmaps") == "160")
+    }
+
     @Test("follow a pod from its creation to its end")
     func pod() async throws {
         let world = try await World()

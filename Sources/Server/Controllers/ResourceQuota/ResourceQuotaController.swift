@@ -18,19 +18,23 @@ public struct ResourceQuotaController: Controller {
     static let confirmationDelay = Duration.seconds(1)
     /// With ``ControllerSettings/releasesQuotas``, a quota is counted again so often while one of its limits is reached.
     static let exhaustedPeriod: Duration = .seconds(5)
+    /// Conflicts in a row after which a write of the status fails.
+    private static let attemptsMax: Int = 100
+    private static let pageSize: Int = 500
 
     private let context: ControllerContext
     private let loop: ControllerLoop
+    /// Applies changed limits, which must not wait for a count.
+    private let limitLoop: ControllerLoop
     private let podLoop: ControllerLoop
-    private let writer: Writer
     private let quotas: Informer
     private let pods: Informer
 
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context, hasBudget: false)
+        limitLoop = ControllerLoop(context, queue: "resourcequota_limits")
         podLoop = ControllerLoop(context, queue: "resourcequota_pods")
-        writer = Writer(context)
         let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType, .namespace)
         self.quotas = quotas
         pods = context.informers.informer(CoreV1.Pod.messageType)
@@ -39,6 +43,10 @@ public struct ResourceQuotaController: Controller {
             let states = [change.old, change.new].compactMap { $0.flatMap(CoreV1.ResourceQuota.init) }
             if states.count < 2 || states[0].spec != states[1].spec { return true }
             return context.settings.releasesQuotas && states[1].isExhausted && !states[0].isExhausted
+        }
+        limitLoop.reconciles(quotas) { change in
+            guard let new = change.new.flatMap(CoreV1.ResourceQuota.init) else { return false }
+            return change.old.flatMap(CoreV1.ResourceQuota.init)?.spec != new.spec && new.withChangedLimits != nil
         }
         loop.watches(pods, only: .podsBeingDeleted) { change in
             guard change.new == nil, let pod = change.old.flatMap(CoreV1.Pod.init),
@@ -88,6 +96,12 @@ public struct ResourceQuotaController: Controller {
             }
             group.addTask { await loop.tick(every: Self.period) { quotas.keys } }
             group.addTask {
+                await limitLoop.run { key throws(APIError) in
+                    _ = try await updateStatus(key) { $0.withChangedLimits }
+                    return nil
+                }
+            }
+            group.addTask {
                 await podLoop.run { key throws(APIError) in
                     guard let pod = pods.view(CoreV1.Pod.self, key),
                         let rest = pod.timeInQuotas(at: context.time.now)
@@ -103,41 +117,95 @@ public struct ResourceQuotaController: Controller {
         }
     }
 
-    /// A quota that changes while its objects are counted is a conflict, and is counted again.
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard let quota = quotas.view(CoreV1.ResourceQuota.self, key) else { return nil }
-        let used = try await count(quota)
-        guard let repaired = quota.repaired(used: used) else {
-            return context.settings.releasesQuotas && quota.isExhausted ? Self.exhaustedPeriod : nil
+        let result: QuotaCount = try await count(quota)
+        // A changed spec has enqueued the key again.
+        let isRepaired: Bool = try await updateStatus(key) { current in
+            current.metadata.uid == quota.metadata.uid && current.spec == quota.spec ? result.repaired(current) : nil
         }
-        try await writer.perform([.updatePart(repaired.tree, "status")])
-        return Self.confirmationDelay
+        if isRepaired { return Self.confirmationDelay }
+        return context.settings.releasesQuotas && quota.isExhausted ? Self.exhaustedPeriod : nil
     }
 
-    /// Returns the amounts of all resources of a quota whose kinds are served.
-    private func count(_ quota: CoreV1.ResourceQuota) async throws(APIError) -> [String: Quantity] {
-        var used: [String: Quantity] = [:]
+    /// Changes the newest state of a quota, since that of the informer is outdated in a busy namespace.
+    ///
+    /// - Returns: False if the quota is gone, or `change` has returned nil.
+    private func updateStatus(
+        _ key: ObjectKey, _ change: (CoreV1.ResourceQuota) -> CoreV1.ResourceQuota?
+    ) async throws(APIError) -> Bool {
+        var attemptCount: Int = 0
+        while true {
+            attemptCount += 1
+            do throws(APIError) {
+                guard let current = try await read(key), let changed = change(current) else { return false }
+                _ = try await context.client.updateStatus(changed)
+                return true
+            } catch {
+                if error.isNotFound { return false }
+                guard error.isConflict, attemptCount < Self.attemptsMax else { throw error }
+            }
+        }
+    }
+
+    /// The controller's role may list quotas, but not get them.
+    ///
+    /// - Parameter revision: Nil for the newest state.
+    private func read(_ key: ObjectKey, at revision: ResourceVersion? = nil) async throws(APIError) -> CoreV1
+        .ResourceQuota?
+    {
+        let address = ResourceAddress(CoreV1.ResourceQuota.messageType, namespace: key.namespace)
+        let options = ListOptions(
+            selection: Selection(fields: "metadata.name=\(key.name)"), resourceVersion: revision,
+            isExact: revision != nil)
+        guard let item = try await context.client.list(address, options).items.first else { return nil }
+        return CoreV1.ResourceQuota(try item.tree())
+    }
+
+    private func count(_ quota: CoreV1.ResourceQuota) async throws(APIError) -> QuotaCount {
+        var count: QuotaCount = QuotaCount()
         let custom = context.kinds.custom.filter { $0.resource?.isNamespaced == true && $0.serves("list") }
         let limited = Set(quota.spec.hard.keys)
         for type in Self.countedTypes + custom {
             let names = limited.filter { QuotaUsage.covers($0, for: type) }
             guard !names.isEmpty else { continue }
-            for name in names { used[name, default: .zero] += .zero }
+            for name in names { count.counted[name, default: .zero] += .zero }
             let resources =
                 type === ResourceV1.ResourceClaim.messageType
                 ? try await deviceResources(quota.metadata.namespace) : nil
             let address = ResourceAddress(type, namespace: quota.metadata.namespace)
-            var pages = Pager(address, of: context.client)
-            while let page = try await pages.next() {
-                for item in page {
+            var page: ObjectList = try await context.client.list(address, ListOptions(limit: Self.pageSize))
+            let recorded: [String: Quantity] = try await usage(of: quota, at: page.resourceVersion)
+            for name in names { count.recorded[name] = recorded[name] }
+            while true {
+                for item in page.items {
                     let object = try item.tree()
                     guard quota.includes(object) else { continue }
                     let amounts = QuotaUsage.of(object, now: context.time.now, resources: resources)
-                    for (name, amount) in amounts where names.contains(name) { used[name, default: .zero] += amount }
+                    for (name, amount) in amounts where names.contains(name) {
+                        count.counted[name, default: .zero] += amount
+                    }
                 }
+                guard let token = page.continuation else { break }
+                page = try await context.client.list(address, ListOptions(limit: Self.pageSize, continuation: token))
             }
         }
-        return used
+        return count
+    }
+
+    /// Returns what a quota said at the revision of a list that was made after `known` was read.
+    ///
+    /// A revision outside of the quota's own since then needs no history, or belongs to another store, such as an
+    /// extension server's.
+    private func usage(
+        of known: CoreV1.ResourceQuota, at revision: ResourceVersion
+    ) async throws(APIError) -> [String: Quantity] {
+        let key: ObjectKey = ObjectKey(of: known.tree)
+        guard let current = try await read(key) else { return [:] }
+        guard let first = ResourceVersion(known.metadata.resourceVersion), first <= revision,
+            let last = ResourceVersion(current.metadata.resourceVersion), revision < last
+        else { return current.status.used }
+        return try await read(key, at: revision)?.status.used ?? [:]
     }
 
     /// The resources that devices stand for. What a pod asked for does not count again in its claim.
@@ -158,14 +226,15 @@ public struct ResourceQuotaController: Controller {
             })
     }
 
-    /// Built-in kinds, each in one version.
+    /// Built-in kinds, each in one version. Pods are last, so that their revision counts for the resources that claims use too.
     private static let countedTypes: [MessageType] = {
         var seen: Set<String> = []
-        return Schema.resourceTypes.filter { type in
+        let types: [MessageType] = Schema.resourceTypes.filter { type in
             guard let resource = type.resource, QuotaUsage.counts(type), resource.verbs.contains("list")
             else { return false }
             return seen.insert("\(resource.name).\(type.group)").inserted
         }
+        return types.filter { $0 !== CoreV1.Pod.messageType } + [CoreV1.Pod.messageType]
     }()
 }
 
@@ -176,21 +245,6 @@ extension CoreV1.ResourceQuota {
         return status.used.contains { name, amount in
             !amount.isZero && hard[name].map { amount.compare($0) >= 0 } == true
         }
-    }
-
-    /// Returns the quota with a status that fits its spec and `used`; nil if it has that. Resources that could not be
-    /// counted keep their amounts.
-    func repaired(used counted: [String: Quantity]) -> CoreV1.ResourceQuota? {
-        let hard = spec.hard
-        let known = status.used
-        let used = known.merging(counted) { $1 }.filter { hard[$0.key] != nil }
-        let isCurrent =
-            status.hard == hard && used.count == known.count
-            && used.allSatisfy { known[$0.key]?.compare($0.value) == 0 }
-        guard !isCurrent else { return nil }
-        var repaired = self
-        (repaired.status.hard, repaired.status.used) = (spec.hard, used)
-        return repaired
     }
 }
 

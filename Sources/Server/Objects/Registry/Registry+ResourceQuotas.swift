@@ -1,5 +1,6 @@
 import APIErrors
 import Kubernetes
+import Store
 public import StoreCore
 import Validation
 import Wire
@@ -12,6 +13,9 @@ extension Registry {
     /// The function for ``StoreOptions/merge``: applies changes to a stored quota.
     public static func merged(_ quota: [UInt8], _ changes: [[UInt8]]) -> Merge.Result {
         do throws(ProtobufError) {
+            if changes.count == 1, let update = try QuotaUpdate(change: changes[0]) {
+                return try update.applied(to: quota)
+            }
             switch try QuotaChange.apply(all: changes, to: quota) {
             case .unchanged: return .unchanged
             case .changed(let quota): return .put(quota)
@@ -20,6 +24,22 @@ extension Registry {
         } catch {
             // A quota that cannot be read is reported where objects are read, and limits nothing.
             return .unchanged
+        }
+    }
+
+    /// Repeats a write that has had a conflict as a ``QuotaUpdate``. Nil for other kinds, and if the conflict remains.
+    func merge(
+        overtaken new: Message, over current: CurrentObject, _ operation: Operation
+    ) async throws(APIError) -> EncodedObject? {
+        guard new.type === CoreV1.ResourceQuota.messageType, !new.metadata.isBeingDeleted,
+            case .store(let store) = storage
+        else { return nil }
+        let update = QuotaUpdate(old: current.stored.bytes, new: EncodedObject(new, revision: .none).bytes)
+        guard max(update.old.count, update.new.count) <= QuotaUpdate.bytesMax else { return nil }
+        do throws(StoreError) {
+            return try await store.merge(update, at: key(operation, name: new.metadata.name))
+        } catch {
+            throw APIError(store: error)
         }
     }
 

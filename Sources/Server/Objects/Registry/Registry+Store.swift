@@ -38,8 +38,9 @@ extension Registry {
                 result = try await store(given, over: current, claiming: reservation, lacksDefaults, operation)
             } catch {
                 guard case .conflict = error else { throw APIError(store: error) }
-                guard current == nil else { throw overtaken }
-                throw try alreadyExists(operation, name)
+                guard let current else { throw try alreadyExists(operation, name) }
+                guard let merged = try await merge(overtaken: given, over: current, operation) else { throw overtaken }
+                return merged
             }
             switch result {
             case .stored(let written): return written
