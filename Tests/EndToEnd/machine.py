@@ -94,7 +94,7 @@ users: [{{name: it, user: {{client-certificate: {pki}/{name}.crt, client-key: {p
             f"--cert-dir={self.folder}/run",
         ]
 
-    def controller_flags(self, pods="10.244.0.0/16"):
+    def controller_flags(self):
         (pki, conf) = (self.folder / "pki", self.folder / "controller-manager.conf")
         return [
             "--allocate-node-cidrs=true",
@@ -102,7 +102,7 @@ users: [{{name: it, user: {{client-certificate: {pki}/{name}.crt, client-key: {p
             f"--authorization-kubeconfig={conf}",
             "--bind-address=127.0.0.1",
             f"--client-ca-file={pki}/ca.crt",
-            f"--cluster-cidr={pods}",
+            "--cluster-cidr=10.244.0.0/16",
             "--cluster-name=kubernetes",
             f"--cluster-signing-cert-file={pki}/ca.crt",
             f"--cluster-signing-key-file={pki}/ca.key",

@@ -50,7 +50,7 @@ def test_the_node_of_a_machine_that_is_gone_is_deleted(kubectl, namespace):
 
 def test_only_simulated_nodes_get_routes_and_provider_ids(tmp_path):
     plane = ControlPlane(tmp_path, "--load-balancer-cidr", "192.0.2.0/24", "--allocate-node-cidrs=true",
-                         "--cluster-cidr=10.244.0.0/16", "--configure-cloud-routes=true").start()
+                         "--cluster-cidr=10.244.0.0/16", "--configure-cloud-routes=true", "--simulated-nodes=1").start()
     try:
         kubectl = Kubectl(plane, version="1.20")
 
@@ -62,6 +62,7 @@ def test_only_simulated_nodes_get_routes_and_provider_ids(tmp_path):
                 {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "annotations": annotations}}))
             eventually(lambda name=name: all(word in node(name) for word in ("10.244.", "kubernetes.io/zone")))
         eventually(lambda: all(word in node("simulated") for word in ("RouteCreated", "local://simulated")))
+        eventually(lambda: all(word in node("node-1") for word in ("RouteCreated", '"podCIDR": "10.244.')))
         assert "RouteCreated" not in node("real") and "providerID" not in node("real")
     finally:
         plane.stop()

@@ -74,6 +74,9 @@ def set_up(cluster):
     tree = {"apiVersion": "example.com/v1", "kind": "Tree", "metadata": {"name": "oak"}, "height": 12}
     cluster.until(lambda: cluster.must("POST", "/apis/example.com/v1/namespaces/shop/trees", tree))
     cluster.until(lambda: [pod["status"]["phase"] for pod in cluster.get("/api/v1/pods")["items"]] == ["Running"] * 6)
+    # At its start, kube-controller-manager exits if a node has a pod CIDR outside of --cluster-cidr.
+    cluster.until(lambda: all("podCIDR" in node["spec"] for node in cluster.get("/api/v1/nodes")["items"]))
+    assert [node["spec"]["podCIDR"][:7] for node in cluster.get("/api/v1/nodes")["items"]] == ["10.244."] * 2
     cluster.running.pop(CONTROLLERS).stop()
     age_revisions(cluster)
     cluster.use(CONTROLLERS, "kubernetes")

@@ -106,6 +106,16 @@ def test_the_simulated_nodes_user_cannot_read_what_the_checks_read(plane):
         assert done.stdout.startswith("no"), resource
 
 
+def test_a_node_registers_with_no_more_than_a_kubelet_sets(tmp_path):
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--disable", "controllers,scheduler").start()
+    node = eventually(lambda: plane.get("/api/v1/nodes/node-1"))
+    assert node["spec"].keys() - {"taints"} == {"providerID"}
+    assert node["status"].keys() <= {"addresses", "allocatable", "capacity", "conditions", "daemonEndpoints",
+                                     "declaredFeatures", "features", "nodeInfo"}
+    assert {one["type"] for one in node["status"]["conditions"]} == {
+        "Ready", "MemoryPressure", "DiskPressure", "PIDPressure"}
+
+
 def test_the_flag_makes_all_pods_strict(tmp_path):
     plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--simulated-strict").start()
     eventually(lambda: is_populated(plane, "default"))

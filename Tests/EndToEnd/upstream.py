@@ -83,7 +83,7 @@ class MixedCluster(Machine):
             flags = [*self.server_flags(), f"--encryption-provider-config={self.folder}/keys.json"]
         else:
             [self.ports[name]] = free_ports(1)
-            flags = self.controller_flags("10.128.0.0/9") if name == CONTROLLERS else self.scheduler_flags()
+            flags = self.controller_flags() if name == CONTROLLERS else self.scheduler_flags()
             flags += [*LEASE_FLAGS, f"--secure-port={self.ports[name]}"]
         if (name, maker) == (CONTROLLERS, "kubernetes"):
             # It counts a new object from a cache that lags after a restart of the API server, and corrects the

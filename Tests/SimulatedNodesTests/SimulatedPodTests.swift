@@ -88,11 +88,11 @@ struct SimulatedPodTests {
         let shape = NodeTemplate()
         let places = (0..<NodeTemplate.countMax).map { NodeLocation($0, shape) }
         #expect(Set(places.map(\.hostIP)).count == places.count)
-        #expect(places[0].network.cidr == "10.128.0.0/24")
+        #expect(places[0].network.address(1) == "10.128.0.1")
         #expect(places[299].network.address(7) == "10.129.43.7")
         #expect(places[299].network.number(of: "10.129.43.7") == 7)
         #expect(places[299].network.number(of: "10.129.4.7") == nil)
-        #expect(places[32_769].network.cidr == "100.64.0.128/25")
+        #expect(places[32_769].network.address(1) == "100.64.0.129")
         #expect(places[32_769].network.number(of: "100.64.0.254") == 126)
         #expect(places[32_769].network.number(of: "100.64.0.255") == nil)
         let networks = places.map(\.network).sorted { $0.first < $1.first }

@@ -14,8 +14,9 @@ struct Heartbeat: Sendable {
     /// The uid of the node; nil unless it is known to exist and to be reachable.
     private var node: String?
     private var lease: CoordinationV1.Lease?
-    private var reportedAt: Timestamp?
-    private var renewedAt: Timestamp?
+    /// These two are uptimes.
+    private var reportedAt: Duration?
+    private var renewedAt: Duration?
 
     init(share: Double) { self.share = share }
 
@@ -23,24 +24,26 @@ struct Heartbeat: Sendable {
     mutating func forgetNode() { node = nil }
 
     mutating func perform(
-        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, now: Timestamp
+        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, now: Timestamp, uptime: Duration
     ) async throws(APIError) {
         // After a long silence, the cluster may no longer take the node for ready.
-        let wasSilent = renewedAt.map { now - $0 > shape.leasePeriod * 1.5 } ?? true
-        if node == nil || wasSilent || isReportDue(shape, now) { try await report(place, client, shape, now) }
+        let wasSilent = renewedAt.map { uptime - $0 > shape.leasePeriod * 1.5 } ?? true
+        if node == nil || wasSilent || isReportDue(shape, uptime) {
+            try await report(place, client, shape, now, uptime)
+        }
         try await renew(place, client, shape, now)
-        renewedAt = now
+        renewedAt = uptime
     }
 
     // MARK: Status
 
-    private func isReportDue(_ shape: NodeTemplate, _ now: Timestamp) -> Bool {
-        reportedAt.map { now - $0 >= shape.statusPeriod } ?? false
+    private func isReportDue(_ shape: NodeTemplate, _ uptime: Duration) -> Bool {
+        reportedAt.map { uptime - $0 >= shape.statusPeriod } ?? false
     }
 
     /// Reports the status, unless the node has it already and no report is due.
     private mutating func report(
-        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, _ now: Timestamp
+        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, _ now: Timestamp, _ uptime: Duration
     ) async throws(APIError) {
         do throws(APIError) {
             var current = try await client.get(CoreV1.Node.self, name: place.name)
@@ -53,12 +56,12 @@ struct Heartbeat: Sendable {
             }
             let failure = NodeFailure(current)
             guard failure != .unreachable, !place.isCreated || current.asksForAdoption else { return forgetNode() }
-            if !isReportDue(shape, now), place.has(current.status, shape, isFailing: failure != nil) {
-                if reportedAt == nil { reportedAt = now - shape.statusPeriod * (1 - share) }
+            if !isReportDue(shape, uptime), place.has(current.status, shape, isFailing: failure != nil) {
+                if reportedAt == nil { reportedAt = uptime - shape.statusPeriod * (1 - share) }
             } else {
                 current.status = place.status(shape, before: current.status, isFailing: failure != nil, now: now)
                 current = try await client.updateStatus(current)
-                reportedAt = now
+                reportedAt = uptime
             }
             node = current.metadata.uid
         } catch {
@@ -66,7 +69,7 @@ struct Heartbeat: Sendable {
             guard error.isNotFound else { throw error }
             guard !isRegistered, !place.isCreated else { return }
             node = try await client.create(place.node(shape, now: now)).metadata.uid
-            (isRegistered, reportedAt) = (true, now)
+            (isRegistered, reportedAt) = (true, uptime)
         }
     }
 

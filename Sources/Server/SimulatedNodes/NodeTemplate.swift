@@ -107,15 +107,13 @@ extension CoreV1.NodeStatus {
 // MARK: As objects
 
 extension NodeLocation {
-    /// The node object for the registration.
+    /// The node object for the registration. It has only what a kubelet sets: the pod CIDR is a controller's to assign.
     func node(_ shape: NodeTemplate, now: Timestamp) -> CoreV1.Node {
         CoreV1.Node {
             $0.metadata.name = name
             $0.metadata.labels = labels(shape)
             $0.metadata.annotations[CoreV1.Node.simulatedAnnotation] = "true"
             $0.metadata.annotations[CoreV1.Node.attachmentAnnotation] = "true"
-            $0.spec.podCIDR = network.cidr
-            $0.spec.podCIDRs = [network.cidr]
             $0.spec.providerID = CoreV1.Node.simulatedProviderID(name)
             $0.status = status(shape, before: CoreV1.NodeStatus(), now: now)
         }

@@ -55,8 +55,6 @@ struct PodNetwork: Hashable, Sendable {
     /// The number of pods that have addresses.
     var podsMax: Int { 1 << (32 - bits) - 2 }
 
-    var cidr: String { "\(IPAddress(ipv4: first))/\(bits)" }
-
     /// Returns the address with number 1 to ``podsMax``.
     func address(_ number: Int) -> String { "\(IPAddress(ipv4: first + UInt32(number)))" }
 

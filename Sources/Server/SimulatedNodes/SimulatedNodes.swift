@@ -323,7 +323,7 @@ public final class SimulatedNodes: Sendable {
         var beat = known ?? Heartbeat(share: share)
         defer { node.state.withLock { $0.beat = beat } }
         do throws(APIError) {
-            try await beat.perform(place, node.client, shape, now: time.now)
+            try await beat.perform(place, node.client, shape, now: time.now, uptime: time.uptime)
         } catch {
             if !Task.isCancelled, !error.isConflict {
                 failures.warn(place.name, error, logger)
