@@ -300,7 +300,7 @@ private struct AutoscalerWorld {
                 $0.status.replicas = replicas
                 $0.status.selector = "app=web"
             }, pods: pods, readings: [reading], rivals: rivals, history: history, now: now,
-            settings: settings)
+            uptime: now - Self.start, settings: settings)
         let outcome = observed.reconcile()
         history = outcome.history
         autoscaler.status = outcome.status
@@ -319,7 +319,7 @@ private struct AutoscalerWorld {
         lines.append(words.joined(separator: " "))
         if let (wanted, reason) = outcome.rescale {
             lines.append("scale to \(wanted): \(reason)")
-            history.change(by: wanted - replicas, now: now)
+            history.change(by: wanted - replicas, now: now - Self.start)
             replicas = wanted
         }
     }

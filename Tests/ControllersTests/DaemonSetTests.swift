@@ -40,7 +40,7 @@ struct DaemonSetTests {
     @Test("replaces pods that fail again and again ever later")
     func backoff() {
         var backoff = FailedPodBackoff()
-        var now = Timestamp(seconds: 1000)
+        var now: Duration = .seconds(1000)
         var pauses: [Duration] = []
         for _ in 0..<12 {
             #expect(backoff.pause("n1", now: now) == nil)

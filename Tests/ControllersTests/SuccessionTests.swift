@@ -62,20 +62,18 @@ struct SuccessionTests {
 
     @Test("includes an autoscaler's recommendations and changes")
     func autoscaler() {
-        let start = Timestamp(seconds: 1_000_000)
         var history = ScalingHistory()
         for (second, replicas) in [(0, 9), (15, 9), (30, 4), (45, 2), (60, 2)] {
-            history.recommend(replicas, now: start + .seconds(second), window: .seconds(300))
+            history.recommend(replicas, now: .seconds(second), window: .seconds(300))
         }
-        history.change(by: 3, now: start)
-        let timers = history.timers(uptime: .seconds(60), now: start + .seconds(60))
-        // The other member's time of day is an hour behind.
-        let now = start - .seconds(3600)
-        let restored = ScalingHistory(timers, uptime: .seconds(100), now: now)
+        history.change(by: 3, now: .zero)
+        let timers = history.timers()
+        let now: Duration = .seconds(100)
+        let restored = ScalingHistory(timers, now: now)
         #expect(restored.recommendations(within: .seconds(86), now: now) == [9, 4, 2])
         #expect(restored.recommendations(within: .seconds(85), now: now) == [4, 2])
         #expect([100, 101].map { restored.change(within: .seconds($0), now: now) } == [0, 3])
-        #expect(restored.timers(uptime: .seconds(100), now: now) == timers)
+        #expect(restored.timers() == timers)
     }
 
     @Test("includes the last turn of a zone, whichever node is listed first")

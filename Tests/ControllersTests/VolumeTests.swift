@@ -210,7 +210,8 @@ private struct VolumeScript {
                 && claim.metadata.uid == volume.spec.claimRef?.uid
         }
         return ObservedVolume(
-            volume: volume, claim: claim, recycler: recyclers[volume.metadata.name], now: now)
+            volume: volume, claim: claim, recycler: recyclers[volume.metadata.name], now: now,
+            failedFor: recyclers[volume.metadata.name].map { now - $0.finishTime } ?? .zero)
     }
 
     /// Returns whether anything but an event was written.

@@ -81,6 +81,60 @@ def test_a_leader_whose_clock_jumps_leads_on_and_loses_nothing(clocks, seconds):
     assert set(node_conditions(leader).values()) == {"True"}
 
 
+def change(plane, method, path, body=None):
+    kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+    status, response = plane.curl(path, "-X", method, "-H", f"Content-Type: {kind}", "-d", json.dumps(body or {}))
+    assert status < 300, response
+
+
+def test_a_jump_does_not_end_the_window_of_an_autoscaler(clocks):
+    plane = clocks.members.planes[clocks.members.leader()]
+    autoscalers = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers"
+    template = {"metadata": {"labels": {"app": "idle"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
+    change(plane, "POST", "/apis/apps/v1/namespaces/default/deployments", {
+        "metadata": {"name": "idle"},
+        "spec": {"replicas": 3, "selector": {"matchLabels": {"app": "idle"}}, "template": template}})
+    eventually(lambda: plane.get("/apis/apps/v1/namespaces/default/deployments/idle")["status"]["readyReplicas"] == 3)
+
+    def metrics(resource):
+        target = {"type": "AverageValue", "averageValue": "1T"}
+        return {"metrics": [{"type": "Resource", "resource": {"name": resource, "target": target}}]}
+
+    def desired(resource):
+        status = plane.get(f"{autoscalers}/idle")["status"]
+        return status["currentMetrics"][0]["resource"]["name"] == resource and status["desiredReplicas"]
+
+    change(plane, "POST", autoscalers, {"metadata": {"name": "idle"}, "spec": {
+        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "idle"}, "maxReplicas": 5,
+        "behavior": {"scaleDown": {"stabilizationWindowSeconds": HOUR_SECONDS}}, **metrics("cpu")}})
+    assert eventually(lambda: desired("cpu")) == 3
+    clocks.set(plane, DAY_SECONDS)
+    change(plane, "PATCH", f"{autoscalers}/idle", {"spec": metrics("memory")})
+    assert eventually(lambda: desired("memory")) == 3
+
+
+def test_a_jump_does_not_end_the_wait_for_an_extension_server(clocks):
+    plane = clocks.members.planes[clocks.members.leader()]
+    services, namespace = "/apis/apiregistration.k8s.io/v1/apiservices", "/api/v1/namespaces/waiting"
+
+    def holds(kind):
+        return {one["type"]: one["status"] for one in plane.get(namespace)["status"]["conditions"]}[kind] == "True"
+
+    change(plane, "POST", services, {"metadata": {"name": "v1.down.example.com"}, "spec": {
+        "group": "down.example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1,
+        "insecureSkipTLSVerify": True, "service": {"namespace": "default", "name": "missing"}}})
+    change(plane, "POST", "/api/v1/namespaces", {"metadata": {"name": "waiting"}})
+    change(plane, "POST", f"{namespace}/configmaps", {"metadata": {"name": "held", "finalizers": ["example.com/a"]}})
+    change(plane, "DELETE", namespace)
+    eventually(lambda: holds("NamespaceDeletionDiscoveryFailure") and holds("NamespaceContentRemaining"))
+    clocks.set(plane, DAY_SECONDS)
+    change(plane, "PATCH", f"{namespace}/configmaps/held", {"metadata": {"finalizers": None}})
+    eventually(lambda: not holds("NamespaceContentRemaining"))
+    assert holds("NamespaceDeletionDiscoveryFailure")
+    change(plane, "DELETE", f"{services}/v1.down.example.com")
+    eventually(lambda: plane.curl(namespace)[0] == 404)
+
+
 def test_members_whose_clocks_differ_elect_a_leader_and_agree(clocks):
     members = clocks.members
     for plane, seconds in zip(members.planes, (-7 * DAY_SECONDS, 0, 7 * DAY_SECONDS)):

@@ -95,7 +95,7 @@ public final class DaemonSetController: Controller {
         let prefix = "\(observed.set.metadata.uid)/\(observed.set.status.observedGeneration)/"
         return failures.withLock { failures in
             var pauses: [String: Duration] = [:]
-            for node in failed.keys { pauses[node] = failures.pause(prefix + node, now: observed.now) }
+            for node in failed.keys { pauses[node] = failures.pause(prefix + node, now: context.time.uptime) }
             return pauses
         }
     }

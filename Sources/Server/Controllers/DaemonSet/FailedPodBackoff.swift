@@ -1,19 +1,19 @@
-import Wire
-
 /// Backoff before failed pods are replaced, for each set and node: zero the first time, then increasing.
 struct FailedPodBackoff: Sendable {
     static let first = Duration.seconds(1)
     static let longest = Duration.seconds(900)
 
     private struct Entry {
-        var until: Timestamp
+        var until: Duration
         var pause: Duration
     }
 
     private var entries: [String: Entry] = [:]
 
     /// Returns how long a failed pod must remain before it is replaced; nil if it can be replaced now.
-    mutating func pause(_ key: String, now: Timestamp) -> Duration? {
+    ///
+    /// - Parameter now: The uptime.
+    mutating func pause(_ key: String, now: Duration) -> Duration? {
         if let entry = entries[key], entry.until > now { return entry.until - now }
         let last = entries[key]
         // The backoff is reset after twice the longest backoff without a failure.

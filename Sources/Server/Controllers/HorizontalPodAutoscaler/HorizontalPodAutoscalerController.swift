@@ -67,8 +67,8 @@ public struct HorizontalPodAutoscalerController: Controller {
             let observed = ObservedAutoscaler(
                 autoscaler: autoscaler, scale: scale, pods: pods, readings: await readings(autoscaler, scale),
                 rivals: histories.rivals(of: key, scale.status.selector, pods),
-                history: histories[key] ?? ScalingHistory(timers[key], uptime: timers.clock.now, now: context.time.now),
-                now: context.time.now,
+                history: histories[key] ?? ScalingHistory(timers[key], now: timers.clock.now),
+                now: context.time.now, uptime: timers.clock.now,
                 settings: context.settings.autoscalers)
             var outcome = observed.reconcile()
             try Budget.require()
@@ -77,7 +77,7 @@ public struct HorizontalPodAutoscalerController: Controller {
                 notes.append(await self.rescale(scale, rescale, address, regarding, &outcome))
             }
             histories[key] = outcome.history
-            timers[key] = outcome.history.timers(uptime: timers.clock.now, now: context.time.now)
+            timers[key] = outcome.history.timers()
             updated.status = outcome.status
         } catch {
             // The loop reports an exceeded budget.
@@ -113,7 +113,7 @@ public struct HorizontalPodAutoscalerController: Controller {
         let text = "New size: \(wanted.replicas); reason: \(wanted.reason)"
         do throws(APIError) {
             try await write(wanted.replicas, to: scale, address)
-            outcome.history.change(by: wanted.replicas - scale.spec.replicas, now: now)
+            outcome.history.change(by: wanted.replicas - scale.spec.replicas, now: timers.clock.now)
             outcome.status.lastScaleTime = now.wholeSeconds
             outcome.status.set(
                 "AbleToScale", true, "SucceededRescale",

@@ -15,6 +15,8 @@ struct ObservedAutoscaler: Sendable {
     var rivals: [ObjectKey] = []
     var history: ScalingHistory
     var now: Timestamp
+    /// The time of the history.
+    var uptime: Duration
     var settings: AutoscalerSettings = AutoscalerSettings()
 
     struct Outcome: Sendable {
@@ -31,7 +33,7 @@ struct ObservedAutoscaler: Sendable {
     /// Computes the desired number of replicas.
     func reconcile() -> Outcome {
         var outcome = Outcome(status: autoscaler.status, history: history)
-        outcome.history.begin(with: current, now: now)
+        outcome.history.begin(with: current, now: uptime)
         outcome.status.set(
             "AbleToScale", true, "SucceededGetScale",
             "the HPA controller was able to get the target's current scale", now)
@@ -117,9 +119,9 @@ struct ObservedAutoscaler: Sendable {
         let limits = ScalingLimits(
             behavior: autoscaler.spec.behavior, replicasMin: replicasMin,
             replicasMax: autoscaler.spec.maxReplicas, current: current, downscaleWindow: settings.downscaleWindow,
-            now: now)
+            now: uptime)
         let stable = limits.stabilize(best.replicas, outcome.history)
-        outcome.history.recommend(best.replicas, now: now, window: settings.downscaleWindow)
+        outcome.history.recommend(best.replicas, now: uptime, window: settings.downscaleWindow)
         outcome.status.set("AbleToScale", true, stable.reason, stable.message, now)
         let limited = limits.limit(stable.replicas, outcome.history)
         outcome.status.set(

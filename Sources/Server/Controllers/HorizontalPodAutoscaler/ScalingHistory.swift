@@ -1,10 +1,10 @@
 import Kubernetes
 import Wire
 
-/// Recent recommendations and changes of an autoscaler. They limit its next change.
+/// Recent recommendations and changes of an autoscaler. They limit its next change. Times are on the ``ListeningClock``.
 struct ScalingHistory: Hashable, Sendable {
     struct Entry: Hashable, Sendable {
-        let time: Timestamp
+        let time: Duration
         /// The recommended number of replicas, or the change of the number.
         let replicas: Int
     }
@@ -16,28 +16,28 @@ struct ScalingHistory: Hashable, Sendable {
     private(set) var changes: [Entry] = []
 
     /// - Parameter replicas: The number of replicas when the autoscaler is first evaluated.
-    mutating func begin(with replicas: Int, now: Timestamp) {
+    mutating func begin(with replicas: Int, now: Duration) {
         if recommendations.isEmpty { recommendations = [Entry(time: now, replicas: replicas)] }
     }
 
     /// - Parameter window: The default window for scaling down.
-    mutating func recommend(_ replicas: Int, now: Timestamp, window: Duration) {
-        recommendations.removeAll { !($0.time...($0.time + max(Self.memory, window))).contains(now) }
+    mutating func recommend(_ replicas: Int, now: Duration, window: Duration) {
+        recommendations.removeAll { now - $0.time > max(Self.memory, window) }
         recommendations.append(Entry(time: now, replicas: replicas))
     }
 
-    mutating func change(by replicas: Int, now: Timestamp) {
-        changes.removeAll { !($0.time...($0.time + Self.memory)).contains(now) }
+    mutating func change(by replicas: Int, now: Duration) {
+        changes.removeAll { now - $0.time > Self.memory }
         changes.append(Entry(time: now, replicas: replicas))
     }
 
     /// Recommendations of the last `window`.
-    func recommendations(within window: Duration, now: Timestamp) -> [Int] {
+    func recommendations(within window: Duration, now: Duration) -> [Int] {
         recommendations.filter { now - $0.time < window }.map(\.replicas)
     }
 
     /// Change of the number of replicas in the last `period`.
-    func change(within period: Duration, now: Timestamp) -> Int {
+    func change(within period: Duration, now: Duration) -> Int {
         changes.filter { now - $0.time < period }.reduce(0) { $0 + $1.replicas }
     }
 }
@@ -46,25 +46,25 @@ struct ScalingHistory: Hashable, Sendable {
 
 extension ScalingHistory {
     /// The latest recommendation has no time, so that a constant one needs no writes. It counts as made just now.
-    func timers(uptime: Duration, now: Timestamp) -> TimerTable.Starts {
+    func timers() -> TimerTable.Starts {
         var timers: TimerTable.Starts = [:]
         let latest: Int? = recommendations.last?.replicas
         for entry in recommendations where entry.replicas != latest {
-            timers["recommended \(entry.replicas)"] = uptime - (now - entry.time)
+            timers["recommended \(entry.replicas)"] = entry.time
         }
         if let latest { timers["recommends \(latest)"] = .zero }
         for (index, entry) in changes.enumerated() {
-            timers["changed \(entry.replicas) \(index)"] = uptime - (now - entry.time)
+            timers["changed \(entry.replicas) \(index)"] = entry.time
         }
         return timers
     }
 
-    init(_ timers: TimerTable.Starts, uptime: Duration, now: Timestamp) {
+    init(_ timers: TimerTable.Starts, now: Duration) {
         var latest: [Entry] = []
         for (name, start) in timers.sorted(by: { $0.value < $1.value }) {
             let words: [Substring] = name.split(separator: " ")
             guard words.count > 1, let replicas = Int(words[1]) else { continue }
-            let entry: Entry = Entry(time: now - (uptime - start), replicas: replicas)
+            let entry: Entry = Entry(time: start, replicas: replicas)
             switch words[0] {
             case "recommends": latest = [Entry(time: now, replicas: replicas)]
             case "recommended": recommendations.append(entry)
@@ -83,7 +83,7 @@ struct ScalingLimits: Sendable {
     let current: Int
     /// For a behavior without a window for scaling down.
     let downscaleWindow: Duration
-    let now: Timestamp
+    let now: Duration
 
     struct Finding: Hashable, Sendable {
         let replicas: Int

@@ -18,6 +18,8 @@ public final class NamespaceController: Controller {
     private let loop: ControllerLoop
     private let writer: Writer
     private let namespaces: Informer
+    /// Since when namespaces have waited for an extension API server.
+    private let waits: TimerTable
     /// The kinds that each namespace has no objects of any more. They are not listed while it waits for others.
     private let cleared: Mutex<[ObjectKey: Set<MessageType>]> = Mutex([:])
 
@@ -26,6 +28,7 @@ public final class NamespaceController: Controller {
         loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
+        waits = loop.timers("namespaces")
         loop.reconciles(namespaces)
     }
 
@@ -36,8 +39,12 @@ public final class NamespaceController: Controller {
             guard let namespace = namespaces.view(CoreV1.Namespace.self, key),
                 namespace.metadata.isBeingDeleted,
                 namespace.spec.finalizers.contains(Self.finalizer)
-            else { return nil }
+            else {
+                waits[key] = [:]
+                return nil
+            }
             var content = try await empty(key.name, skipping: known)
+            if !content.undiscovered.isEmpty { _ = waits.keep([namespace.metadata.uid], of: key) }
             // A creation that was admitted before the deletion may have arrived since.
             if known?.isEmpty == false, content.counts.isEmpty, content.failures.isEmpty,
                 content.undiscovered.isEmpty || hasWaitedForDiscovery(namespace)
@@ -52,7 +59,8 @@ public final class NamespaceController: Controller {
     }
 
     private func hasWaitedForDiscovery(_ namespace: CoreV1.Namespace) -> Bool {
-        namespace.metadata.deletionTimestamp.map { context.time.now - $0 >= Self.discoveryWaitMax } ?? false
+        let since: Duration? = waits[ObjectKey(of: namespace.tree)][namespace.metadata.uid]
+        return since.map { waits.clock.now - $0 >= Self.discoveryWaitMax } ?? false
     }
 
     /// Gives up on extension API servers that are the only thing left, and have been down for too long.

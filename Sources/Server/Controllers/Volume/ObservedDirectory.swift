@@ -14,7 +14,8 @@ struct ObservedDirectory: Sendable {
     var directory: VolumeDirectory
     var node: Node
     var pod: CoreV1.Pod?
-    var now: Timestamp
+    /// For how long the pod has been seen failed.
+    var failedFor: Duration
     var hasDiskPressure: Bool = false
     /// Counts the pods that work on the node's directories. Called only if another one is due.
     var podsOnNode: @Sendable () -> Int = { 0 }
@@ -74,11 +75,11 @@ struct ObservedDirectory: Sendable {
         guard directory.isPod(pod, for: task) else { return Decision(writes: deletePod()) }
         if pod.status.phase == "Succeeded" { return Decision(writes: end) }
         guard pod.status.phase == "Failed" else { return Decision() }
-        let pause: Duration = Self.retryPause - (now - pod.finishTime)
+        let pause: Duration = Self.retryPause - failedFor
         let output: String = pod.status.containerStatuses.first?.state.terminated?.message ?? ""
         let warning: Write = warn(task, output.isEmpty ? pod.status.message : output)
         guard pause > .zero else { return Decision(writes: [warning] + deletePod()) }
-        return Decision(writes: [warning], requeueAfter: min(pause, Self.retryPause))
+        return Decision(writes: [warning], requeueAfter: pause)
     }
 
     private func subject(of task: VolumeDirectory.Task) -> CoreV1.ObjectReference {

@@ -18,6 +18,8 @@ public struct VolumeBinder: Controller {
     private let classes: Informer
     private let pods: Informer
     private let nodes: Informer
+    /// Since when a claim has waited for its directory, or a volume's pod has been failed.
+    private let waits: TimerTable
 
     private static let simulatedNode: ObjectIndex = ObjectIndex(
         "simulated-node", reading: ObjectFields("metadata.annotations", of: CoreV1.Node.messageType)
@@ -45,6 +47,7 @@ public struct VolumeBinder: Controller {
         classes = context.informers.informer(StorageV1.StorageClass.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .namespace)
         nodes = context.informers.informer(CoreV1.Node.messageType, Self.simulatedNode)
+        waits = loop.timers("volumes")
         loop.reconciles(claims).reconciles(volumes)
         loop.ignoresUpdates(of: CoreV1.Node.self) {
             $0.isSimulated == $1.isSimulated && $0.metadata.labels == $1.metadata.labels
@@ -65,14 +68,20 @@ public struct VolumeBinder: Controller {
     }
 
     private func planClaim(_ key: ObjectKey) async throws(APIError) -> Decision {
-        guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else { return Decision() }
+        guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else {
+            waits[key] = [:]
+            return Decision()
+        }
+        if !claim.spec.volumeName.isEmpty { waits[key] = [:] }
         let className = claim.storageClass ?? ""
         var observed = ObservedClaim(claim: claim)
         observed.mayProvision = context.settings.provisionsVolumes
         if claim.spec.volumeName.isEmpty {
             let reserved = volumes.views(CoreV1.PersistentVolume.self, Self.claimedVolume, key.description)
-            if let delay = reserved.compactMap({ VolumeDirectory($0)?.bindingDelay(now: context.time.now) }).max() {
-                return Decision(requeueAfter: delay)
+            // Waiting for the directory spares the claim's pod a failed mount.
+            let pending: String? = reserved.first { VolumeDirectory($0)?.isPending == true }?.metadata.uid
+            if let waited = time(waitingFor: pending, key), waited < VolumeDirectory.bindingDelayMax {
+                return Decision(requeueAfter: VolumeDirectory.bindingDelayMax - waited)
             }
             observed.storageClass = storageClass(className)
             observed.volumes = volumes.views(CoreV1.PersistentVolume.self, Self.freeVolume, className) + reserved
@@ -133,21 +142,33 @@ public struct VolumeBinder: Controller {
     }
 
     private func planVolume(_ key: ObjectKey) async throws(APIError) -> Decision {
-        guard let volume = volumes.view(CoreV1.PersistentVolume.self, key) else { return Decision() }
+        guard let volume = volumes.view(CoreV1.PersistentVolume.self, key) else {
+            waits[key] = [:]
+            return Decision()
+        }
         let claim = try await claim(of: volume)
         let isRecycled = volume.spec.persistentVolumeReclaimPolicy == "Recycle"
         let recycler = isRecycled ? pods.view(CoreV1.Pod.self, VolumeRecycler.podKey(key.name)) : nil
+        let directory: VolumeDirectory? = VolumeDirectory(volume)
+        let pod: CoreV1.Pod? = directory.flatMap { pods.view(CoreV1.Pod.self, $0.podKey) }
+        let failed: CoreV1.Pod? = [recycler, pod].compactMap { $0 }.first { $0.status.phase == "Failed" }
+        let failedFor: Duration = time(waitingFor: failed?.metadata.uid, key) ?? .zero
         return ObservedVolume(
-            volume: volume, claim: claim, recycler: recycler, now: context.time.now,
-            directory: VolumeDirectory(volume).map(observe)
+            volume: volume, claim: claim, recycler: recycler, now: context.time.now, failedFor: failedFor,
+            directory: directory.map { observe($0, pod, failedFor: failedFor) }
         ).plan()
     }
 
-    private func observe(_ directory: VolumeDirectory) -> ObservedDirectory {
+    /// Returns for how long a key has waited for the object with this uid. Nil ends the wait.
+    private func time(waitingFor uid: String?, _ key: ObjectKey) -> Duration? {
+        waits.keep(uid.map { [$0] } ?? [], of: key).values.first.map { waits.clock.now - $0 }
+    }
+
+    private func observe(_ directory: VolumeDirectory, _ pod: CoreV1.Pod?, failedFor: Duration) -> ObservedDirectory {
         let node: CoreV1.Node? = nodes.view(CoreV1.Node.self, ObjectKey(name: directory.node))
         return ObservedDirectory(
             directory: directory, node: node.map { $0.isSimulated ? .simulated : .real } ?? .missing,
-            pod: pods.view(CoreV1.Pod.self, directory.podKey), now: context.time.now,
+            pod: pod, failedFor: failedFor,
             hasDiskPressure: node?.status.conditions.isTrue("DiskPressure") == true,
             podsOnNode: { [pods] in
                 pods.objects(.namespace, directory.podKey.namespace) {

@@ -20,7 +20,7 @@ struct VolumeDirectory: Sendable {
     private static let nodeAnnotation: String = "martlet.dev/node"
     private static let taskLabel: String = "martlet.dev/directory-task"
     private static let hostLabel: String = "kubernetes.io/hostname"
-    private static let bindingDelayMax: Duration = .seconds(15)
+    static let bindingDelayMax: Duration = .seconds(15)
 
     let volume: CoreV1.PersistentVolume
     let node: String
@@ -56,13 +56,6 @@ struct VolumeDirectory: Sendable {
     }
 
     var isPending: Bool { volume.metadata.annotation(Self.pendingAnnotation) != nil }
-
-    /// How much longer the claim waits for the directory, which spares its pod a failed mount; nil if it does not.
-    func bindingDelay(now: Timestamp) -> Duration? {
-        guard isPending, let created = volume.metadata.creationTimestamp else { return nil }
-        let left: Duration = Self.bindingDelayMax - (now - created)
-        return left > .zero ? min(left, Self.bindingDelayMax) : nil
-    }
 
     /// Both tasks have the same one, so that they never run at the same time.
     var podKey: ObjectKey { ObjectKey(namespace: "kube-system", name: "volume-" + volume.metadata.name.prefix(240)) }

@@ -10,6 +10,8 @@ struct ObservedVolume: Sendable {
     /// The pod that empties the volume, if it exists.
     var recycler: CoreV1.Pod?
     var now: Timestamp
+    /// For how long the recycler has been seen failed.
+    var failedFor: Duration = .zero
     /// Nil unless the built-in provisioner has put the volume on a real node.
     var directory: ObservedDirectory?
 
@@ -115,9 +117,9 @@ struct ObservedVolume: Sendable {
             let text = why.isEmpty ? "pod failed, pod.Status.Message unknown" : why
             var decision = Decision(
                 writes: fail("VolumeFailedRecycle", "Recycle failed: failed to recycle volume: \(text)"))
-            let pause = Self.recyclePause - (now - recycler.finishTime)
+            let pause = Self.recyclePause - failedFor
             if pause > .zero {
-                decision.requeue(after: min(pause, Self.recyclePause))
+                decision.requeue(after: pause)
             } else {
                 decision.writes.append(deletion)
             }
