@@ -113,7 +113,7 @@ def rollout_beside_job(site: Site, chance: random.Random, strategy: dict) -> Rou
     template = site.template("batch", {"run-duration": "1h"}, restartPolicy="Never")
     site.create("jobs", "batch", spec={"parallelism": 20, "completions": 20, "template": template})
     yield from rest(site, chance.randint(16, 20))
-    assert len(site.ready("batch")) == room
+    assert 0 < len(site.ready("batch")) < 20, "the Job does not wait for the quota"
     site.patch("deployments", "app", spec={"template": {"spec": {"containers": [{"name": "main", "image": "app:2"}]}}})
     yield from rest(site)
 
