@@ -76,15 +76,6 @@ struct EndpointsTests {
         #expect(EndpointsMirror.reconcile(endpoints, service, []).isEmpty)
     }
 
-    @Test("go with their service, whoever wrote them")
-    func removal() {
-        var endpoints = CoreV1.Endpoints { $0.metadata.name = "db" }
-        #expect(EndpointsController.remove(endpoints, withService: true).count == 1)
-        #expect(EndpointsController.remove(endpoints, withService: false).isEmpty)
-        endpoints.metadata.labels[EndpointLabel.endpointsManager] = ObservedService.endpointsManager
-        #expect(EndpointsController.remove(endpoints, withService: false).count == 1)
-    }
-
     @Test("are at most a thousand in an Endpoints object, ready ones first")
     func truncation() {
         let addresses = { (prefix: Int, count: Int) in

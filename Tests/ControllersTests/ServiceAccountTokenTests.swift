@@ -1,4 +1,7 @@
+import APIClient
+import FakeAPI
 import Kubernetes
+import Logging
 import Testing
 import Wire
 
@@ -37,6 +40,29 @@ struct ServiceAccountTokenTests {
         #expect(texts == expected)
         #expect(filled.metadata.annotations["kubernetes.io/service-account.uid"] == "u1")
         #expect(try writes(filled, account).isEmpty)
+    }
+
+    @Test("waits a second for an account that was sent with it")
+    func beforeItsAccount() async throws {
+        let time = ManualTime()
+        let api = FakeAPI(time: time)
+        var settings = ControllerSettings()
+        settings.signToken = { _ in "a.b.c" }
+        let controllers = ControllerSet(
+            clients: { _ in api }, time: time, logger: Logger(label: "test"), settings: settings)
+        let task = Task { await controllers.run() }
+        var early = secret
+        early.type = ServiceAccountTokenController.secretType
+        var orphan = early
+        orphan.metadata.name = "orphan"
+        orphan.metadata.annotations["kubernetes.io/service-account.name"] = "nobody"
+        for one in [orphan, early] { _ = try await api.create(one) }
+        _ = try await api.create(account)
+        #expect(await eventually { api.all(CoreV1.Secret.self).contains { $0.data["token"] != nil } })
+        #expect(api.all(CoreV1.Secret.self).count == 2)
+        #expect(await time.advance { api.all(CoreV1.Secret.self).map(\.metadata.name) == ["robot-token"] })
+        task.cancel()
+        await task.value
     }
 
     @Test("goes with its account")

@@ -179,3 +179,55 @@ def test_wrong_owner_references(twins, policy):
     assert {"owner", "right", "cluster-scoped", "unknown-kind"} <= owners(twins.clusters[1], paths).keys()
     twins.must("DELETE", paths["owner"], {"propagationPolicy": policy})
     eventually(lambda: agree_without("owner", *(["right"] if policy != "Orphan" else [])))
+
+
+def test_the_rollback_annotation(twins):
+    path = "/apis/apps/v1/namespaces/default/deployments"
+    twins.must("POST", path, {"metadata": {"name": "undo"}, "spec": workload("undo", replicas=0)})
+
+    def change(expected_image, revision, annotations, **spec):
+        twins.must("PATCH", f"{path}/undo", {"metadata": {"annotations": annotations}, "spec": spec}, MERGE)
+
+        def agree():
+            found = [cluster.get(f"{path}/undo") for cluster in twins.clusters]
+            for one in found:
+                assert one["status"]["observedGeneration"] == one["metadata"]["generation"]
+                assert one["spec"]["template"]["spec"]["containers"][0]["image"] == expected_image
+                assert one["metadata"]["annotations"]["deployment.kubernetes.io/revision"] == str(revision)
+            assert differences(*([one["metadata"]["annotations"], one["spec"]] for one in found)) == []
+            return found[1]["metadata"]["annotations"]
+
+        return eventually(agree)
+
+    def events(cluster):
+        found = cluster.get("/api/v1/namespaces/default/events?fieldSelector=involvedObject.name%3Dundo")["items"]
+        return {(one["type"], one["reason"], one["message"]) for one in found if "Rollback" in one["reason"]}
+
+    rollback = "deprecated.deployment.rollback.to"
+    change("a", 1, {"cause": "first"})
+    assert rollback not in change("a", 1, {rollback: "0"})
+    change("b", 2, {"cause": "second", "extra": "1"}, template=template("undo", "b"))
+    assert change("a", 3, {rollback: "0"}) == {"cause": "first", "deployment.kubernetes.io/revision": "3"}
+    assert rollback not in change("a", 3, {rollback: "9"})
+    assert rollback not in change("a", 3, {rollback: "3"})
+    assert rollback in change("a", 3, {rollback: "2"}, paused=True)
+    assert change("b", 4, {}, paused=False)["cause"] == "second"
+    change("b", 6, {rollback: "0"}, template=template("undo", "c"))
+    eventually(lambda: len(theirs := events(twins.clusters[0])) == 6 and theirs == events(twins.clusters[1]))
+
+
+def test_restored_endpoints_wait_for_their_service(twins):
+    core = "/api/v1/namespaces/default"
+    labels = {"endpoints.kubernetes.io/managed-by": "endpoint-controller"}
+    restored = {"metadata": {"name": "restored", "labels": labels}, "subsets": [{"addresses": [{"ip": "10.1.0.1"}]}]}
+    twins.must("POST", f"{core}/endpoints", restored)
+    # A later Service shows that the controller has got that far, and that Endpoints go with their Service.
+    service = {"metadata": {"name": "later"}, "spec": {"selector": {"app": "none"}, "ports": [{"port": 80}]}}
+    twins.must("POST", f"{core}/services", service)
+    eventually(lambda: not any(cluster.is_gone(f"{core}/endpoints/later") for cluster in twins.clusters))
+    twins.must("DELETE", f"{core}/services/later")
+    eventually(lambda: all(cluster.is_gone(f"{core}/endpoints/later") for cluster in twins.clusters))
+    twins.must("GET", f"{core}/endpoints/restored")
+    for cluster, maker in zip(twins.clusters, MAKERS, strict=True):
+        cluster.use(CONTROLLERS, maker)
+    eventually(lambda: all(cluster.is_gone(f"{core}/endpoints/restored") for cluster in twins.clusters))

@@ -63,6 +63,11 @@ struct Rollout {
     mutating func decide() -> Decision {
         if deployment.metadata.isBeingDeleted { return finish(isRollingOut: false) }
         setPaused()
+        if !deployment.spec.paused, let revision = deployment.rollbackRevision {
+            scaleUpNewSet(create: true)
+            let rollback: [Write] = [deployment.rollback(to: revision, among: plan.all)]
+            return Decision(writes: plan.creation + rollback.after(plan.updates))
+        }
         if deployment.spec.paused || isToBeScaled {
             scaleUpNewSet(create: false)
             scaleProportionally()

@@ -7,10 +7,11 @@ enum DeploymentAnnotation {
     static let revisionHistory = "deployment.kubernetes.io/revision-history"
     static let desiredReplicas = "deployment.kubernetes.io/desired-replicas"
     static let maxReplicas = "deployment.kubernetes.io/max-replicas"
+    static let rollbackTo: String = "deprecated.deployment.rollback.to"
     /// Annotations that are not copied from a deployment to its replica sets.
     static let ownOnly: Set<String> = [
         "kubectl.kubernetes.io/last-applied-configuration", revision, revisionHistory,
-        desiredReplicas, maxReplicas, "deprecated.deployment.rollback.to",
+        desiredReplicas, maxReplicas, rollbackTo,
     ]
     /// Maximum size in bytes of the revision history of a replica set.
     static let historyBytesMax = 2000

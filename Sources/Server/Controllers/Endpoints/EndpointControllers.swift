@@ -123,15 +123,17 @@ public final class EndpointsController: Controller {
 
     private let loop: ControllerLoop
     private let writer: Writer
+    private let client: any APIClient
     private let watch: ServiceWatch
     private let endpoints: Informer
-    /// Services that were deleted, and whose Endpoints object may still exist.
+    /// Services that may have been deleted, and whose Endpoints object may still exist.
     private let deleted = Mutex<Set<ObjectKey>>([])
 
     public init(_ context: ControllerContext) {
         loop = ControllerLoop(context)
         writer = Writer(context)
         watch = ServiceWatch(context.informers)
+        client = context.client
         endpoints = context.informers.informer(CoreV1.Endpoints.messageType)
         loop.watches(watch.services) { [weak self] change in
             if change.new == nil { self?.deleted.withLock { _ = $0.insert(change.key) } }
@@ -142,10 +144,18 @@ public final class EndpointsController: Controller {
     }
 
     public func run() async {
+        // Their services may have been deleted while no controller ran. Later ones are left alone, because a restore
+        // creates Endpoints before their services.
+        await endpoints.waitUntilSynced()
+        let own: [Message] = endpoints.objects().filter {
+            $0.objectMeta.label(EndpointLabel.endpointsManager) == ObservedService.endpointsManager
+        }
+        deleted.withLock { $0.formUnion(own.map(ObjectKey.init(of:))) }
         await loop.run { [self] key throws(APIError) in
             let there = endpoints.view(CoreV1.Endpoints.self, key)
+            // Before the service is read, so that a deletion in between keeps its mark.
+            let mayBeDeleted: Bool = deleted.withLock { $0.remove(key) != nil }
             if let observed = watch.observe(key) {
-                deleted.withLock { _ = $0.remove(key) }
                 do throws(APIError) {
                     try await writer.perform(observed.reconcileEndpoints(there))
                 } catch {
@@ -158,24 +168,19 @@ public final class EndpointsController: Controller {
                 }
                 return nil
             }
-            let isDeleted = deleted.withLock { $0.remove(key) != nil }
+            guard mayBeDeleted else { return nil }
             do throws(APIError) {
-                try await writer.perform(Self.remove(there, withService: isDeleted))
+                // The informer may lack an object whose creation had no response.
+                try await client.delete(
+                    CoreV1.Endpoints.self, namespace: key.namespace, name: key.name,
+                    DeleteOptions(uid: there?.metadata.uid))
             } catch {
-                if isDeleted { deleted.withLock { _ = $0.insert(key) } }
+                if error.isNotFound || error.isConflict { return nil }
+                deleted.withLock { _ = $0.insert(key) }
                 throw error
             }
             return nil
         }
-    }
-
-    /// Deletes an Endpoints object without a service, if the service was deleted or if this controller created the object.
-    ///
-    /// A client may create an Endpoints object before its service.
-    static func remove(_ there: CoreV1.Endpoints?, withService isDeleted: Bool) -> [Write] {
-        let manager = there?.metadata.labels[EndpointLabel.endpointsManager]
-        guard let there, isDeleted || manager == ObservedService.endpointsManager else { return [] }
-        return [.delete(there.tree, DeleteOptions())]
     }
 }
 

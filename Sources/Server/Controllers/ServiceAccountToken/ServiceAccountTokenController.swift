@@ -10,6 +10,8 @@ public struct ServiceAccountTokenController: Controller {
     /// Secrets are read and written with this identity, because no controller role permits it.
     public static let identity = ControllerSet.watcher
     static let secretType = "kubernetes.io/service-account-token"
+    /// How long a new Secret waits for its account. Tools send both at once, and Kubernetes often notices them together.
+    static let accountWait: Duration = .seconds(1)
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -17,6 +19,8 @@ public struct ServiceAccountTokenController: Controller {
     private let accounts: Informer
     /// Contains only Secrets of this type, because others may be many and large.
     private let secrets: Informer
+    private let waits: TimerTable
+
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context)
@@ -25,6 +29,7 @@ public struct ServiceAccountTokenController: Controller {
         secrets = Informer(
             CoreV1.Secret.messageType, selection: Selection(fields: "type=\(Self.secretType)"),
             client: context.client, time: context.time, logger: context.logger)
+        waits = loop.timers("token-secrets")
         loop.reconciles(secrets)
     }
 
@@ -32,19 +37,24 @@ public struct ServiceAccountTokenController: Controller {
         guard context.settings.signToken != nil else { return }
         await withDiscardingTaskGroup { group in
             group.addTask { await secrets.run() }
-            await loop.run { key throws(APIError) in
-                try await reconcile(key)
-                return nil
-            }
+            await loop.run { key throws(APIError) in try await reconcile(key) }
             group.cancelAll()
         }
     }
 
-    private func reconcile(_ key: ObjectKey) async throws(APIError) {
+    private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard let secret = secrets.view(CoreV1.Secret.self, key), let name = secret.tree.accountKey,
             let sign = context.settings.signToken
-        else { return }
+        else {
+            waits[key] = [:]
+            return nil
+        }
         let account = try await account(name, of: secret)
+        let isWaiting: Bool = account == nil && secret.metadata.annotation(CoreV1.Secret.accountUIDAnnotation) == nil
+        if let since = waits.keep(isWaiting ? [secret.metadata.uid] : [], of: key).values.first {
+            let rest: Duration = since + Self.accountWait - waits.clock.now
+            if rest > .zero { return rest }
+        }
         do {
             try await writer.perform(
                 Self.writes(secret, account: account, context.settings.rootCertificates, sign: sign))
@@ -53,6 +63,7 @@ public struct ServiceAccountTokenController: Controller {
         } catch {
             throw .noResponse("failed to generate token: \(error)")
         }
+        return nil
     }
 
     /// The account that a Secret names; nil if it does not exist. If the informer does not have it, this asks the
