@@ -2,8 +2,8 @@
 
 A seed selects one of `odd_workloads.py` and its sizes. Several seeds run at once, on both control planes.
 
-Time is counted in rounds. In each, an ordinary ReplicaSet grows by one pod on both, and the round lasts at least twice as
-long as Martlet needs for that. A busy machine therefore stretches the rounds, and does not put Martlet behind."""
+Time is counted in rounds. In each, an ordinary ReplicaSet grows by one pod on both, and the round lasts at least
+twice as long as Martlet needs for that. A busy machine stretches the rounds, and does not put Martlet behind."""
 
 import concurrent.futures
 import functools
