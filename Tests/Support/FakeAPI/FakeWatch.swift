@@ -52,6 +52,7 @@ extension Selection {
                 case "metadata.name": object.objectMeta.name
                 case "metadata.namespace": object.objectMeta.namespace
                 case "spec.nodeName": CoreV1.Pod(object)?.spec.nodeName ?? ""
+                case "type": CoreV1.Secret(object)?.type ?? ""
                 default: preconditionFailure("the fake API selects by no field \(field)")
                 }
             }
