@@ -87,6 +87,9 @@ extension WorkloadKey {
             let wanted: Int = min(job.spec.parallelism ?? 1, (job.spec.completions ?? 1) - job.status.succeeded)
             return job.isFinished || job.isSuspended ? nil : wanted - job.status.active
         }
+        // A status from before the latest change tells nothing, however long its controller takes.
+        guard case .message(let status)? = object["status"] else { return .max }
+        guard status["observedGeneration"]?.asInteger ?? 0 >= object.objectMeta.generation else { return .max }
         if let set = AppsV1.Deployment(object) { return set.wanted - set.status.updatedReplicas }
         if let set = AppsV1.StatefulSet(object) { return set.wanted - set.status.updatedReplicas }
         if let set = AppsV1.ReplicaSet(object) { return (set.spec.replicas ?? 1) - set.status.replicas }
