@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import Kubernetes
 import Testing
 import Wire
 
@@ -9,34 +10,38 @@ import Wire
 struct QuotaWaitQueueTests {
     static let cpu: QuotaResource = QuotaResource(quota: "q", name: "cpu")
     var queue: QuotaWaitQueue<String> = QuotaWaitQueue()
-    /// The pods that each workload lacks; nil if it is gone.
-    var lacking: [String: Int] = [:]
+    var finished: Set<String> = []
 
     init() { queue.podsRevision = ResourceVersion(10) }
 
-    func workload(_ name: String) -> WorkloadKey { WorkloadKey(type: nil, key: ObjectKey(name: name)) }
+    func workload(_ name: String) -> WorkloadKey {
+        WorkloadKey(type: name.hasPrefix("job") ? BatchV1.Job.messageType : nil, key: ObjectKey(name: name))
+    }
 
     func room(_ free: Int, revision: UInt64 = 10) -> QuotaRoom {
         QuotaRoom(amounts: [Self.cpu: Quantity(free)], revision: ResourceVersion(revision))
     }
 
-    mutating func refuse(_ owner: String, cpu: Int, created: Int64) {
+    mutating func refuse(_ owner: String, cpu: Int, created: Int64, since: Int = 0) {
         let waiter = QuotaWaitQueue<String>.Waiter(
             need: QuotaShortage(amounts: [Self.cpu: Quantity(cpu)]), workload: workload(owner),
-            rank: (Timestamp(seconds: created), .zero))
+            rank: (Timestamp(seconds: created), .zero), since: .seconds(since))
         queue.refuse(owner, waiter, now: .zero)
     }
 
     /// Ends pods of one CPU each.
-    mutating func free(_ count: Int, of owner: String, lacking missing: Int) {
+    mutating func free(_ count: Int, of owner: String) {
         for _ in 0..<count { queue.reservations.free([Self.cpu: Quantity(1)], of: workload(owner), now: .zero) }
-        lacking[owner] = missing
     }
 
     mutating func call(free: Int, now: Int = 0, revision: UInt64 = 10) -> [String] {
         let room: QuotaRoom = room(free, revision: revision)
-        queue.reservations.expire(room, now: .seconds(now)) { [lacking] in lacking[$0.key.name] }
+        queue.reservations.expire(room, now: .seconds(now)) { [finished] in finished.contains($0.key.name) }
         return queue.call(room, now: .seconds(now)).owners
+    }
+
+    func limit(of owner: String, free: Int) -> SaturatingInt? {
+        queue.waiters[owner].flatMap { queue.limit(for: $0, in: room(free), now: .zero) }?.amounts[Self.cpu]?.units
     }
 
     @Test("calls the oldest owners that fit, and keeps their room")
@@ -63,12 +68,12 @@ struct QuotaWaitQueueTests {
         #expect(call(free: 1, revision: 9) == ["a"])
     }
 
-    @Test("keeps the room of a workload that lacks pods, for a minute at most")
+    @Test("keeps the room of a workload from a Job for a minute")
     mutating func recreate() {
         refuse("job", cpu: 1, created: 1)
-        free(8, of: "web", lacking: 8)
+        free(8, of: "web")
         #expect(call(free: 8, now: 9) == [])
-        #expect(queue.reservations.part(of: room(8), for: workload("job")).amounts[Self.cpu]?.sign == 0)
+        #expect(limit(of: "job", free: 8) == 0)
         #expect(call(free: 8, now: 59) == [])
         #expect(call(free: 8, now: 60) == ["job"])
     }
@@ -77,36 +82,64 @@ struct QuotaWaitQueueTests {
     mutating func rollingUpdate() {
         refuse("job", cpu: 1, created: 1)
         refuse("web", cpu: 2, created: 2)
-        free(1, of: "web", lacking: 4)
+        free(1, of: "web")
         #expect(call(free: 1) == [])
-        free(1, of: "web", lacking: 4)
+        free(1, of: "web")
         #expect(call(free: 2) == ["web"])
     }
 
-    @Test("gives away the room of a deletion at once, and that of a scale-down after two seconds")
+    @Test("keeps room from other kinds for as long as they had waited, and five seconds at least")
     mutating func shrinking() {
-        refuse("a", cpu: 1, created: 1)
-        refuse("b", cpu: 1, created: 2)
-        free(1, of: "deleted", lacking: 0)
-        free(1, of: "scaled", lacking: 0)
-        lacking["deleted"] = nil
-        #expect(call(free: 2) == ["a"])
-        #expect(call(free: 2, now: 2) == ["b"])
+        refuse("old", cpu: 1, created: 1, since: -20)
+        refuse("new", cpu: 1, created: 2)
+        free(2, of: "deleted")
+        #expect(call(free: 2, now: 4) == [])
+        #expect(call(free: 2, now: 5) == ["new"])
+        #expect(call(free: 2, now: 19) == [])
+        #expect(call(free: 2, now: 20) == ["old"])
+    }
+
+    @Test("gives away the room of a finished Job at once")
+    mutating func finishedJob() {
+        refuse("job-b", cpu: 1, created: 1)
+        free(1, of: "job-a")
+        #expect(call(free: 1) == [])
+        finished = ["job-a"]
+        #expect(call(free: 1) == ["job-b"])
+    }
+
+    @Test("counts amounts, whatever the sizes of the old and the new pods")
+    mutating func resizing() {
+        refuse("job", cpu: 1, created: 1)
+        free(4, of: "web")
+        queue.reservations.replace([Self.cpu: Quantity(3)], in: workload("web"), at: ResourceVersion(10))
+        #expect(call(free: 1) == [])
+        #expect(call(free: 2) == ["job"])
+    }
+
+    @Test("serves Jobs last, also when something else wakes them")
+    mutating func jobsLast() {
+        refuse("job", cpu: 1, created: 1)
+        #expect(limit(of: "job", free: 1) == nil)
+        refuse("web", cpu: 2, created: 2)
+        #expect(limit(of: "job", free: 1) == 1)
+        #expect(limit(of: "job", free: 2) == 0)
+        #expect(call(free: 2) == ["web"])
     }
 
     @Test("leaves each workload its own room if another has lost its part")
     mutating func overbooked() {
         refuse("a", cpu: 1, created: 1)
-        free(1, of: "a", lacking: 1)
-        free(1, of: "b", lacking: 1)
+        free(1, of: "a")
+        free(1, of: "b")
         #expect(call(free: 1) == ["a"])
     }
 
     @Test("offers no room twice while the quota does not show a replacement")
     mutating func laggingQuota() {
         refuse("job", cpu: 1, created: 1)
-        free(2, of: "web", lacking: 2)
-        queue.reservations.replace(in: workload("web"), at: ResourceVersion(11))
+        free(2, of: "web")
+        queue.reservations.replace([Self.cpu: Quantity(1)], in: workload("web"), at: ResourceVersion(11))
         queue.podsRevision = ResourceVersion(12)
         #expect(call(free: 2) == [])
         #expect(call(free: 1, revision: 11) == [])

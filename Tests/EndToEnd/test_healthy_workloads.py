@@ -124,7 +124,7 @@ def test_a_rollout_keeps_its_room_beside_a_waiting_job(space, resource, count, s
     assert len(space.pods("batch")) == 2
 
 
-def test_an_evicted_pod_is_replaced_and_unneeded_room_goes_to_the_job(space):
+def test_an_evicted_pod_is_replaced_and_unneeded_room_goes_to_those_that_wait(space):
     space.workload("deployments", "web", replicas=4)
     fill_quota(space, 4)
     name = space.ready("web")[0]["metadata"]["name"]
@@ -135,10 +135,42 @@ def test_an_evicted_pod_is_replaced_and_unneeded_room_goes_to_the_job(space):
         lambda: len(space.pods("batch")) > 2 or sum(pod["metadata"]["name"] != name for pod in space.ready("web")) == 4
     )
     assert len(space.pods("batch")) == 2
+    space.workload("replicasets", "next", replicas=2)
+    eventually(lambda: space.get("replicasets/next", APPS)["status"]["conditions"])
     space.change("deployments/web", lambda it: it["spec"].update(replicas=2), APPS)
-    eventually(lambda: len(space.ready("batch")) == 4)
-    space.call("DELETE", "deployments/web", group=APPS)
-    eventually(lambda: len(space.ready("batch")) == 6)
+    eventually(lambda: len(space.ready("next")) == 2)
+
+
+def test_a_workload_that_comes_back_finds_its_room(space):
+    space.workload("deployments", "web", replicas=3)
+    fill_quota(space, 3)
+    space.call("DELETE", "deployments/web", {"propagationPolicy": "Foreground"}, APPS)
+    eventually(lambda: not space.get("deployments", APPS)["items"])
+    space.workload("deployments", "web", replicas=3)
+    eventually(lambda: len(space.pods("batch")) > 2 or len(space.ready("web")) == 3)
+    assert len(space.pods("batch")) == 2
+
+
+def test_a_job_without_completions_replaces_its_pod(space):
+    pod = template("web", {"run-duration": "1h"}, restartPolicy="Never")
+    space.create("jobs", "queue", BATCH, parallelism=3, template=pod)
+    fill_quota(space, 3)
+    name = space.ready("web")[0]["metadata"]["name"]
+    space.call("DELETE", f"pods/{name}")
+    eventually(
+        lambda: len(space.pods("batch")) > 2 or sum(pod["metadata"]["name"] != name for pod in space.ready("web")) == 3
+    )
+    assert len(space.pods("batch")) == 2
+
+
+def test_an_older_job_with_short_tasks_leaves_room_for_a_deployment(space):
+    space.quota({"pods": "4"})
+    pod = template("batch", {"run-duration": "2s"}, restartPolicy="Never")
+    space.create("jobs", "batch", BATCH, parallelism=20, completions=10000, template=pod)
+    eventually(lambda: space.events("FailedCreate"))
+    space.workload("deployments", "web", replicas=3)
+    eventually(lambda: len(space.ready("web")) == 3)
+    space.call("DELETE", "jobs/batch", {"propagationPolicy": "Background"}, BATCH)
 
 
 def test_a_changed_limit_range_wakes_all_that_wait(space):

@@ -3,62 +3,71 @@ import Kubernetes
 import Wire
 
 /// The room that the pods of workloads have freed in the quotas of one namespace, kept for their replacements.
+///
+/// Nothing tells whether a replacement will come. So room is kept from a waiting object for as long as that object's
+/// backoff could last on Kubernetes, and a wrong guess costs it no more.
 struct QuotaReservations: Sendable {
-    private struct Freed {
-        let usage: [QuotaResource: Quantity]
-        let time: Duration
-        /// The revision of its replacement. An older quota still shows the room as free.
-        var replacedAt: ResourceVersion?
-    }
+    typealias Usage = [QuotaResource: Quantity]
 
-    static let reviewPeriod: Duration = .milliseconds(100)
-    /// The time that a workload has to show in its status that it lacks pods.
-    private static let ageMin: Duration = .seconds(2)
-    /// On Kubernetes, a waiting Job has tried again by then.
-    private static let ageMax: Duration = .seconds(60)
+    static let reviewPeriod: Duration = .seconds(1)
+    private static let holdMin: Duration = .seconds(5)
+    private static let holdMax: Duration = .seconds(60)
 
     /// The oldest first.
-    private var freed: [WorkloadKey: [Freed]] = [:]
+    private var freed: [WorkloadKey: [(usage: Usage, time: Duration)]] = [:]
+    /// A quota that is older than a replacement still shows its room as free.
+    private var replacements: [(workload: WorkloadKey, usage: Usage, revision: ResourceVersion)] = []
 
     var isEmpty: Bool { freed.isEmpty }
 
     func has(_ workload: WorkloadKey) -> Bool { freed[workload] != nil }
 
-    mutating func free(_ usage: [QuotaResource: Quantity], of workload: WorkloadKey, now: Duration) {
-        freed[workload, default: []].append(Freed(usage: usage, time: now))
+    mutating func free(_ usage: Usage, of workload: WorkloadKey, now: Duration) {
+        freed[workload, default: []].append((usage, now))
     }
 
-    mutating func replace(in workload: WorkloadKey, at revision: ResourceVersion?) {
-        guard let index = freed[workload]?.firstIndex(where: { $0.replacedAt == nil }) else { return }
-        freed[workload]?[index].replacedAt = revision
+    mutating func replace(_ usage: Usage, in workload: WorkloadKey, at revision: ResourceVersion) {
+        replacements.append((workload, usage, revision))
     }
 
-    /// Ends the reservations that are used up or not needed.
-    ///
-    /// - Parameter lacking: Returns how many pods a workload lacks; nil if it is gone or finished.
-    mutating func expire(_ room: QuotaRoom, now: Duration, lacking: (WorkloadKey) -> Int?) {
+    /// Ends the reservations that are used up or old, and those of workloads that need no more pods.
+    mutating func expire(_ room: QuotaRoom, now: Duration, isOver: (WorkloadKey) -> Bool) {
+        for (workload, usage, revision) in replacements where revision <= room.revision {
+            for (resource, amount) in usage { take(amount, of: resource, from: workload) }
+        }
+        replacements.removeAll { $0.revision <= room.revision }
         for (workload, all) in freed {
-            let unused: [Freed] = all.filter { $0.replacedAt.map { $0 > room.revision } ?? true }
-            let open: [Freed] = unused.filter { now - $0.time < Self.ageMax }
-            let count: Int = lacking(workload).map { max($0, open.count { now - $0.time < Self.ageMin }) } ?? 0
-            freed[workload] = count > 0 && !open.isEmpty ? open.suffix(count) : nil
+            let open = all.filter { now - $0.time < Self.holdMax && $0.usage.keys.contains { room.amounts[$0] != nil } }
+            freed[workload] = open.isEmpty || isOver(workload) ? nil : open
         }
     }
 
-    /// Returns the part of `room` that a workload may use: all that is not reserved for others, and at least its own.
-    func part(of room: QuotaRoom, for workload: WorkloadKey?) -> QuotaRoom {
+    private mutating func take(_ amount: Quantity, of resource: QuotaResource, from workload: WorkloadKey) {
+        var rest: Quantity = amount
+        for (index, entry) in (freed[workload] ?? []).enumerated() where rest.sign > 0 {
+            guard let reserved = entry.usage[resource] else { continue }
+            freed[workload]?[index].usage[resource] = reserved.compare(rest) > 0 ? reserved - rest : nil
+            rest -= reserved
+        }
+    }
+
+    /// Returns the part of `room` that a workload may use: all that is not kept from it, and at least its own.
+    ///
+    /// - Parameter since: When it began to wait; nil if it waits as long as room is kept at all.
+    func part(of room: QuotaRoom, for workload: WorkloadKey?, waitingSince since: Duration?, now: Duration) -> QuotaRoom
+    {
+        let own: [Usage] = workload.flatMap { freed[$0] }?.map(\.usage) ?? []
+        let others: [Usage] = freed.filter { $0.key != workload }.values.joined()
+            .filter { entry in since.map { now - entry.time < max(Self.holdMin, entry.time - $0) } ?? true }
+            .map(\.usage)
         var part: QuotaRoom = room
         for (resource, free) in room.amounts {
-            let own: Quantity = Self.sum(resource, of: workload.flatMap { freed[$0] } ?? [])
-            let unreserved: Quantity = free - Self.sum(resource, of: freed.values.joined())
-            let usable: Quantity = unreserved.sign > 0 ? own + unreserved : own
+            let reserved: Quantity = own.compactMap { $0[resource] }.reduce(.zero, +)
+            let left: Quantity = others.compactMap { $0[resource] }.reduce(free, -)
+            let usable: Quantity = left.compare(reserved) > 0 ? left : reserved
             if usable.compare(free) < 0 { part.amounts[resource] = usable }
         }
         return part
-    }
-
-    private static func sum(_ resource: QuotaResource, of pods: some Sequence<Freed>) -> Quantity {
-        pods.reduce(.zero) { $0 + ($1.usage[resource] ?? .zero) }
     }
 }
 
@@ -77,22 +86,13 @@ extension WorkloadKey {
         self.key = ObjectKey(namespace: key.namespace, name: owner?.name ?? key.name)
     }
 
+    var isJob: Bool { type === BatchV1.Job.messageType }
+
     func object(_ informers: InformerSet) -> Message? { type.flatMap(informers.existing)?.object(key) }
 
-    /// How many pods with its current template it lacks, by its status; nil if it is gone or finished.
-    func lackingCount(_ informers: InformerSet) -> Int? {
-        guard type != nil else { return 0 }
-        guard let object = object(informers), !object.objectMeta.isBeingDeleted else { return nil }
-        if let job = BatchV1.Job(object) {
-            let wanted: Int = min(job.spec.parallelism ?? 1, (job.spec.completions ?? 1) - job.status.succeeded)
-            return job.isFinished || job.isSuspended ? nil : wanted - job.status.active
-        }
-        // A status from before the latest change tells nothing, however long its controller takes.
-        guard case .message(let status)? = object["status"] else { return .max }
-        guard status["observedGeneration"]?.asInteger ?? 0 >= object.objectMeta.generation else { return .max }
-        if let set = AppsV1.Deployment(object) { return set.wanted - set.status.updatedReplicas }
-        if let set = AppsV1.StatefulSet(object) { return set.wanted - set.status.updatedReplicas }
-        if let set = AppsV1.ReplicaSet(object) { return (set.spec.replicas ?? 1) - set.status.replicas }
-        return AppsV1.DaemonSet(object).map { $0.status.desiredNumberScheduled - $0.status.updatedNumberScheduled } ?? 0
+    /// Whether it is a Job that creates no more pods. Another workload that is gone may be about to be created again.
+    func isOver(_ informers: InformerSet) -> Bool {
+        guard let job = object(informers).flatMap(BatchV1.Job.init) else { return isJob }
+        return job.isFinished || job.isSuspended || job.metadata.isBeingDeleted
     }
 }

@@ -1,14 +1,15 @@
 import APIClient
 import Wire
 
-/// The owners that wait for room in the quotas of one namespace. Those that replace pods are called first, and then the
-/// oldest that fit. Has no lock or clock.
+/// The owners that wait for room in the quotas of one namespace. Those that replace pods are called first, and Jobs
+/// last; otherwise the oldest that fit. Has no lock or clock.
 struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
     struct Waiter: Sendable {
         var need: QuotaShortage
         let workload: WorkloadKey
         /// The workload's creation, and the arrival that orders the owners of one second.
         let rank: (created: Timestamp, arrival: Duration)
+        let since: Duration
     }
 
     /// How long it waits for an informer that seems to be behind.
@@ -42,15 +43,38 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
         podsRevision = max(podsRevision, room.revision)
         podsLagSince = nil
         if let outdated, outdated.revision == room.revision, now < outdated.until { return ([], outdated.until - now) }
-        let byAge = waiters.filter { room.fits($0.value.need) }.sorted { $0.value.rank < $1.value.rank }
-        let replacing = byAge.filter { reservations.has($0.value.workload) }
-        var left: QuotaRoom = reservations.part(of: room, for: nil)
-        let first = replacing.filter {
-            left.take($1.need) || reservations.part(of: room, for: $1.workload).fits($1.need)
+        func order(_ waiter: Waiter) -> (Int, Timestamp, Duration) {
+            (isReplacing(waiter) ? 0 : waiter.workload.isJob ? 2 : 1, waiter.rank.created, waiter.rank.arrival)
         }
-        let owners: [Owner] = (first + byAge.filter { !reservations.has($1.workload) && left.take($1.need) }).map(\.key)
+        var free: QuotaRoom = room
+        var unreserved: QuotaRoom = reservations.part(of: room, for: nil, waitingSince: nil, now: now)
+        let fitting = waiters.filter { room.fits($0.value.need) }.sorted { order($0.value) < order($1.value) }
+        let owners: [Owner] = fitting.compactMap { owner, waiter in
+            guard free.fits(waiter.need) else { return nil }
+            let mayUse: Bool =
+                unreserved.take(waiter.need)
+                || order(waiter).0 < 2 && part(of: room, for: waiter, now: now).fits(waiter.need)
+            return mayUse && free.take(waiter.need) ? owner : nil
+        }
         let new: [Owner] = owners.filter { called[$0] == nil }
         for owner in new { called[owner] = room.revision }
         return (new, reservations.isEmpty ? nil : QuotaReservations.reviewPeriod)
+    }
+
+    /// Returns the room that an owner may use when something else has woken it; nil if only the quota limits it.
+    func limit(for waiter: Waiter, in room: QuotaRoom, now: Duration) -> QuotaRoom? {
+        let isLast: Bool = waiter.workload.isJob && !isReplacing(waiter)
+        let ahead: [Waiter] = isLast ? waiters.values.filter { !$0.workload.isJob } : []
+        var part: QuotaRoom = part(of: room, for: waiter, now: now)
+        for other in ahead { _ = part.take(other.need) }
+        return ahead.isEmpty && waiter.need.amounts.keys.allSatisfy { part.amounts[$0] == room.amounts[$0] }
+            ? nil : part
+    }
+
+    private func isReplacing(_ waiter: Waiter) -> Bool { reservations.has(waiter.workload) }
+
+    private func part(of room: QuotaRoom, for waiter: Waiter, now: Duration) -> QuotaRoom {
+        reservations.part(
+            of: room, for: waiter.workload, waitingSince: waiter.workload.isJob ? nil : waiter.since, now: now)
     }
 }

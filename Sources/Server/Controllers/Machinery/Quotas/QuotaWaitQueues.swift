@@ -37,7 +37,8 @@ final class QuotaWaitQueues: Sendable {
     func refuse(_ owner: Owner, _ need: QuotaShortage, object: Message?, arrival: Duration) -> Int {
         let workload: WorkloadKey = WorkloadKey(object?.type, owner.key, informers)
         let created: Timestamp = (workload.object(informers) ?? object)?.objectMeta.creationTimestamp ?? time.now
-        let waiter: Queue.Waiter = Queue.Waiter(need: need, workload: workload, rank: (created, arrival))
+        let waiter: Queue.Waiter = Queue.Waiter(
+            need: need, workload: workload, rank: (created, arrival), since: time.uptime)
         queues.withLock { $0[owner.key.namespace, default: Queue()].refuse(owner, waiter, now: time.uptime) }
         isNeeded.open()
         return change(owner.key.namespace) { _ in true }
@@ -50,14 +51,12 @@ final class QuotaWaitQueues: Sendable {
         queues.withLock { $0.values.flatMap { $0.waiters.keys.filter { $0.workers === workers } } }.forEach(leave)
     }
 
-    /// Returns what a waiting owner needs and the room that it may use; nil if none of that is reserved for others.
+    /// Returns what a waiting owner needs and the room that it may use; nil if only the quota limits it.
     func limit(for owner: Owner) -> (need: QuotaShortage, room: QuotaRoom)? {
-        guard let queue = queues.withLock({ $0[owner.key.namespace] }), !queue.reservations.isEmpty,
-            let waiter = queue.waiters[owner]
-        else { return nil }
-        let room: QuotaRoom = room(in: owner.key.namespace)
-        let part: QuotaRoom = queue.reservations.part(of: room, for: waiter.workload)
-        return waiter.need.amounts.keys.allSatisfy { part.amounts[$0] == room.amounts[$0] } ? nil : (waiter.need, part)
+        guard let queue = queues.withLock({ $0[owner.key.namespace] }), let waiter = queue.waiters[owner] else {
+            return nil
+        }
+        return queue.limit(for: waiter, in: room(in: owner.key.namespace), now: time.uptime).map { (waiter.need, $0) }
     }
 
     /// Runs until the task is cancelled.
@@ -78,7 +77,7 @@ final class QuotaWaitQueues: Sendable {
             let turn: (owners: [Owner], delay: Duration?)? = queues.withLock { queues in
                 guard var queue = queues.removeValue(forKey: namespace) else { return nil }
                 defer { if !queue.waiters.isEmpty || !queue.reservations.isEmpty { queues[namespace] = queue } }
-                queue.reservations.expire(room, now: time.uptime) { $0.lackingCount(informers) }
+                queue.reservations.expire(room, now: time.uptime) { $0.isOver(informers) }
                 return queue.call(room, now: time.uptime)
             }
             for owner in turn?.owners ?? [] { owner.workers.add(owner.key) }
@@ -96,9 +95,12 @@ final class QuotaWaitQueues: Sendable {
             }
             let key: ObjectKey = ObjectKey(namespace: event.key.namespace, name: owner.name)
             let workload: WorkloadKey = WorkloadKey(Schema.kind(owner.apiVersion, owner.kind), key, informers)
-            if event.old == nil {
-                queue.reservations.replace(in: workload, at: ResourceVersion(pod.objectMeta.resourceVersion))
-            } else if !queue.waiters.isEmpty {
+            // A Job's next task replaces nothing.
+            let isDone: Bool = workload.isJob && event.new.flatMap(CoreV1.Pod.init)?.status.phase == "Succeeded"
+            if event.old == nil, queue.reservations.has(workload) {
+                let revision: ResourceVersion = ResourceVersion(pod.objectMeta.resourceVersion) ?? pods.revision
+                queue.reservations.replace(usage(of: pod), in: workload, at: revision)
+            } else if event.old != nil, !isDone, !queue.waiters.isEmpty {
                 queue.reservations.free(usage(of: pod), of: workload, now: time.uptime)
             }
             return true
