@@ -1,4 +1,5 @@
 import APIErrors
+import Authentication
 import Kubernetes
 import Store
 public import StoreCore
@@ -33,6 +34,12 @@ extension Registry {
     ) async throws(APIError) -> EncodedObject? {
         guard new.type === CoreV1.ResourceQuota.messageType, !new.metadata.isBeingDeleted,
             case .store(let store) = storage
+        else { return nil }
+        let read: CoreV1.ResourceQuotaStatus = CoreV1.ResourceQuota(unchecked: current.tree).status
+        // Others who change the usage, such as kube-apiserver's admission, rely on the conflict. Without a limit, an
+        // older leader would not refuse the merge.
+        let isOfController: Bool = operation.caller.name == "system:serviceaccount:kube-system:resourcequota-controller"
+        guard !read.hard.isEmpty, isOfController || CoreV1.ResourceQuota(unchecked: new).status.used == read.used
         else { return nil }
         let update = QuotaUpdate(old: current.stored.bytes, new: EncodedObject(new, revision: .none).bytes)
         guard max(update.old.count, update.new.count) <= QuotaUpdate.bytesMax else { return nil }
