@@ -30,7 +30,7 @@ NAMED = {
 #: A device class offers the last one.
 RESOURCES = ["cpu", "memory", "storage", "example.com/gpu"]
 EACH = "*"
-#: The numbers of a template are those of a pod, a job or a claim. The server sets the numbers of metadata.
+#: The numbers of a template are those of a pod, a job or a claim. Of metadata, only the generation is the client's.
 COVERED_ELSEWHERE = ("TemplateSpec", "ObjectMeta")
 
 

@@ -271,6 +271,17 @@ def test_a_saturated_request_fits_no_node(cluster):
     status_when(cluster, DEFAULT + "/pods/larger", lambda status: "Insufficient memory" in json.dumps(status))
 
 
+def test_the_last_generation_stays(cluster):
+    metadata = {"name": "last", "generation": INT64_MAX, "finalizers": ["example.com/wait"]}
+    drivers = "/apis/storage.k8s.io/v1/csidrivers"
+    assert ask(cluster, "POST", drivers, {"metadata": metadata, "spec": {}})[0] == 201
+    driver = read(cluster, drivers + "/last")
+    driver["spec"]["requiresRepublish"] = True
+    assert ask(cluster, "PUT", drivers + "/last", driver)[0] == 200
+    assert ask(cluster, "DELETE", drivers + "/last")[0] == 200
+    assert read(cluster, drivers + "/last")["metadata"]["generation"] == INT64_MAX
+
+
 def test_a_budget_over_huge_deployments_saturates(cluster):
     for name in ("one", "two"):
         deploy(cluster, name, ANY_POD)

@@ -43,6 +43,14 @@ struct ExtremeNumberTests {
         #expect(restored == [7, 7, 7])
     }
 
+    @Test("gives no portion of a device to a negative or a saturated request")
+    func portions() {
+        let capacity = DeviceCapacity(DeviceAmount(billionths: .max))
+        #expect(capacity.portion(for: DeviceAmount(5)) == DeviceAmount(5))
+        #expect(capacity.portion(for: DeviceAmount(-100)) == nil)
+        #expect(capacity.portion(for: DeviceAmount(billionths: .max)) == nil)
+    }
+
     @Test("scores an image of the largest size that all nodes have")
     func image() {
         var engine = SchedulerEngine(.init(seed: 1))

@@ -67,7 +67,7 @@ struct MessageFormTests {
 
     @Test("but values that a decoder would change or refuse are not called canonical")
     func irregular() {
-        let large = CoreV1.Pod { $0.spec.priority = 1 << 40 }
+        let large = CoreV1.Pod { $0.spec.tree["priority"] = .int(1 << 40) }
         #expect(!ObjectCodec.storedBytes(large.tree).isCanonical)
     }
 

@@ -73,7 +73,7 @@ enum GracePeriod: Equatable {
 
 extension Message {
     fileprivate mutating func markAsDeleted(at time: Timestamp, gracePeriodSeconds: Int) {
-        if !metadata.isBeingDeleted, metadata.generation > 0 { metadata.generation += 1 }
+        if !metadata.isBeingDeleted, metadata.generation > 0 { metadata.raiseGeneration() }
         metadata.deletionTimestamp = time
         metadata.deletionGracePeriodSeconds = gracePeriodSeconds
     }

@@ -1,4 +1,4 @@
-internal import Kubernetes
+package import Kubernetes
 public import Wire
 
 extension ObjectRules {
@@ -51,7 +51,7 @@ extension ObjectRules {
         CustomObjectRules.prepareForUpdate(&new, old: old, subresource: subresource)
         if subresource != "status", isSentChanged || rules.generation.grows(from: old, to: new) {
             new.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in
-                metadata.generation += 1
+                metadata.raiseGeneration()
             }
         }
     }
@@ -112,4 +112,9 @@ extension Message {
         guard let field = type.field(name) else { return }
         body(&self[view: field.number])
     }
+}
+
+extension MetaV1.ObjectMeta {
+    /// Saturates, because some kinds keep the generation that their creator has sent.
+    package mutating func raiseGeneration() { generation = Int(SaturatingInt(generation) + 1) }
 }

@@ -82,7 +82,7 @@ enum CustomObjectRules {
         }
         if hasStatus(new.type) { new.content["status"] = old.content["status"] }
         guard new.content != old.content else { return }
-        new.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in metadata.generation += 1 }
+        new.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in metadata.raiseGeneration() }
     }
 
     /// Runs all checks in Kubernetes' order: schema, scale, embedded resources, lists, rules.

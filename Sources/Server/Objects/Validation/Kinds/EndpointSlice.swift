@@ -21,7 +21,7 @@ enum EndpointSliceRules {
                 // The generation counts the endpoints as they were sent, even if only their topology is new.
                 guard !new.tree.hasSame("endpoints", as: old.tree) else { return }
                 dropTopology(&new, old: old.endpoints)
-                if !generation.grows(from: old.tree, to: new.tree) { new.metadata.generation += 1 }
+                if !generation.grows(from: old.tree, to: new.tree) { new.metadata.raiseGeneration() }
             }
             slice.warnings = NetworkWarnings.endpointSlice
         }

@@ -222,7 +222,9 @@ extension DeviceAllocation {
                     request: result.request,
                     DeviceID(driver: result.driver, pool: result.pool, device: result.device))
                 device.isAdmin = result.adminAccess == true
-                device.share = result.shareID.map { _ in result.consumedCapacity.mapValues { DeviceAmount($0) } }
+                device.share = result.shareID.map { _ in
+                    result.consumedCapacity.mapValues { max(DeviceAmount($0), DeviceAmount(0)) }
+                }
                 (device.bindingConditions, device.bindingFailureConditions) = (
                     result.bindingConditions, result.bindingFailureConditions
                 )

@@ -28,9 +28,11 @@ public struct DeviceCapacity: Hashable, Sendable {
 
     public init(_ amount: DeviceAmount, policy: Policy? = nil) { (self.amount, self.policy) = (amount, policy) }
 
-    /// Returns what a claim gets that asks for an amount, or for none; nil if the policy has no such portion.
+    /// Returns what a claim gets that asks for an amount, or for none; nil if the policy has no such portion, or if
+    /// the amount is negative or saturated.
     func portion(for requested: DeviceAmount?) -> DeviceAmount? {
-        guard let policy else { return requested ?? amount }
+        if let requested, requested.billionths < 0 || requested.units == .max { return nil }
+        guard let policy else { return requested ?? max(amount, DeviceAmount(0)) }
         let portion = requested.map(policy.rounded) ?? policy.default ?? amount
         if portion == policy.default { return portion }
         if let range = policy.range { return range.contains(portion) ? portion : nil }
