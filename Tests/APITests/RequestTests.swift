@@ -144,6 +144,8 @@ struct RequestTests {
         let actions = (1...100).map { _ in pace.tick() }
         #expect(actions.indices.filter { actions[$0] == .bookmark } == [54, 97])
         #expect(actions.indices.filter { actions[$0] == .timeout } == [99])
+        var past = WatchTimer(timeoutSeconds: .min, sendsBookmarks: true)
+        #expect(past.tick() == .timeout)
         var silent = WatchTimer(timeoutSeconds: nil, sendsBookmarks: false)
         #expect((1...200).allSatisfy { _ in silent.tick() == nil })
     }

@@ -12,7 +12,7 @@ struct WatchTimer: Sendable {
 
     /// - Parameter timeoutSeconds: Nil for a watch without a time limit.
     init(timeoutSeconds: Int?, sendsBookmarks: Bool) {
-        ticksLeft = timeoutSeconds
+        ticksLeft = timeoutSeconds.map { max($0, 1) }
         self.sendsBookmarks = sendsBookmarks
     }
 

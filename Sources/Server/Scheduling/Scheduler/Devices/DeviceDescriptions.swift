@@ -47,7 +47,10 @@ extension ResourceSliceDescription {
             nodes: spec.perDeviceNodeSelection == true
                 ? .ofDevice : DeviceNodes(name: spec.nodeName, selector: spec.nodeSelector, isAll: spec.allNodes),
             devices: spec.devices.map(DeviceDescription.init),
-            counterSets: spec.sharedCounters.map { DeviceCounterSet($0.name, amounts(of: $0.counters)) })
+            counterSets: spec.sharedCounters.map {
+                // Below the limit of amounts, so that a saturated consumption does not fit.
+                DeviceCounterSet($0.name, amounts(of: $0.counters).mapValues { min($0, DeviceAmount(Int64.max)) })
+            })
     }
 }
 
@@ -66,7 +69,7 @@ extension DeviceNodes {
 }
 
 private func amounts(of counters: [String: ResourceV1.Counter]) -> [String: DeviceAmount] {
-    counters.mapValues { $0.value.map { DeviceAmount($0) } ?? DeviceAmount(0) }
+    counters.mapValues { max($0.value.map { DeviceAmount($0) } ?? DeviceAmount(0), DeviceAmount(0)) }
 }
 
 extension DeviceDescription {
@@ -104,7 +107,7 @@ extension DeviceCapacity {
             capacity.value.map { DeviceAmount($0) } ?? DeviceAmount(0),
             policy: capacity.requestPolicy.map { policy in
                 Policy(
-                    default: policy.default.map { DeviceAmount($0) },
+                    default: policy.default.map { max(DeviceAmount($0), DeviceAmount(0)) },
                     values: policy.validValues.map { DeviceAmount($0) },
                     range: policy.validRange.map { range in
                         Range(
