@@ -37,7 +37,6 @@ struct CancellationTests {
         #expect(await eventually { api.hasStalled })
         task.cancel()
         await task.value
-        #expect(controllers.running.isEmpty)
     }
 
     @Test("which are part of the server, too", arguments: ["list", "watch"])

@@ -1,17 +1,11 @@
 public import APIClient
 public import Logging
-import Synchronization
 import Wire
 
-/// Starts and stops controllers. Each has its own identity, and all share one set of informers.
+/// Runs controllers. Each has its own identity, and all share one set of informers.
 public final class ControllerSet: Sendable {
     /// The identity that lists and watches for all controllers.
     public static let watcher = Identity.component("kube-controller-manager")
-
-    private enum Order: Sendable {
-        case start(String)
-        case stop(String)
-    }
 
     private let clients: ClientFactory
     /// The informers of the controllers, which other parts of the process can use too. They are updated while
@@ -25,9 +19,6 @@ public final class ControllerSet: Sendable {
     private let logger: Logger
     private let failures: FailureLog
     private let settings: ControllerSettings
-    private let orders: AsyncStream<Order>
-    private let feed: AsyncStream<Order>.Continuation
-    private let names: Mutex<Set<String>>
 
     /// - Parameters:
     ///   - clients: Returns a client for an identity. Called for ``watcher`` and for each controller.
@@ -46,47 +37,21 @@ public final class ControllerSet: Sendable {
         timers = Timers(settings.succession, time: time, logger: logger, failures: failures)
         quotaQueues = QuotaWaitQueues(informers.scoped(), time: time)
         settings.workQueues.show("quota-lines") { [weak quotaQueues] in quotaQueues?.statistics }
-        (orders, feed) = AsyncStream.makeStream()
-        names = Mutex([])
     }
 
-    /// Names of the running controllers.
-    public var running: Set<String> { names.withLock { $0 } }
-
-    /// Starts a controller by name, unless it is running.
-    public func start(_ name: String) { feed.yield(.start(name)) }
-
-    /// Stops a controller by name, and cancels its requests.
-    public func stop(_ name: String) { feed.yield(.stop(name)) }
-
-    /// Runs the controllers with these names, and those started later, until the task is cancelled.
+    /// Runs the controllers with these names until the task is cancelled.
     ///
     /// - Parameter names: Nil for those of the settings.
     public func run(_ names: [String]? = nil) async {
-        for name in names ?? settings.controllers { start(name) }
         await withDiscardingTaskGroup { group in
             group.addTask { [informers] in await informers.run() }
             group.addTask { [kinds] in await kinds.run() }
             group.addTask { [timers] in await timers.run() }
             group.addTask { [quotaQueues] in await quotaQueues.run() }
-            var tasks: [String: Task<Void, Never>] = [:]
-            for await order in orders {
-                switch order {
-                case .start(let name):
-                    guard tasks[name] == nil, let type = Self.find(name) else { continue }
-                    tasks[name] = Task { await CrashGuard.run(component: name) { await self.run(type) } }
-                case .stop(let name):
-                    tasks.removeValue(forKey: name)?.cancel()
-                }
+            for type in Self.all where (names ?? settings.controllers).contains(type.name) {
+                group.addTask { await CrashGuard.run(component: type.name) { await self.run(type) } }
             }
-            for task in tasks.values { task.cancel() }
-            for task in tasks.values { await task.value }
-            group.cancelAll()
         }
-    }
-
-    private static func find(_ name: String) -> (any Controller.Type)? {
-        all.first { $0.name == name }
     }
 
     private func run(_ type: any Controller.Type) async {
@@ -104,8 +69,6 @@ public final class ControllerSet: Sendable {
             failures: failures,
             time: time,
             logger: logger, settings: settings, timers: timers, quotaQueues: quotaQueues)
-        names.withLock { _ = $0.insert(controller) }
-        defer { names.withLock { _ = $0.remove(controller) } }
         await withDiscardingTaskGroup { group in
             group.addTask { await events.run() }
             group.addTask { await loopEvents.run() }
