@@ -99,6 +99,19 @@ def changes(plane, base):
             yield field, steps, value
 
 
+def mixtures(plane, base, chance, count):
+    """Yields objects in which a few or most numbers are extreme, zero or next to zero. Most of them are invalid."""
+    schemas = schemas_of(plane, version_path(base))
+    fields = list(numbers(schemas, find(schemas, base["kind"]), changed(base, [])))
+    for _ in range(count):
+        share, chosen = chance.choice([2 / len(fields), 0.3, 0.9]), []
+        for steps, values in fields:
+            is_time = values in (NAMED["Time"], NAMED["MicroTime"], NAMED["Duration"])
+            if chance.random() < share:
+                chosen.append((None, steps, chance.choice(values + ([] if is_time else [0, 1, -1]))))
+        yield changed(base, chosen)
+
+
 def changed(base, chosen):
     """The object of a base with some of its `changes`."""
     tree = json.loads(json.dumps({key: value for key, value in base.items() if key not in SETTINGS}))
