@@ -68,6 +68,20 @@ def error(plane, resource: str) -> int:
     return int(quota["status"]["used"][resource]) - len(secrets["items"])
 
 
+def test_only_one_writer_of_the_usage_wins(tmp_path):
+    plane = ControlPlane(tmp_path, "--controllers=*,-resourcequota-controller").start()
+    quota = {"metadata": {"name": "team"}, "spec": {"hard": {"secrets": "1k"}}}
+    assert ask(connect(plane), "POST", f"{BASE}/resourcequotas", quota)[0] == 201
+    patch(plane, f"{QUOTA}/status", {"status": {"hard": {"secrets": "1k"}, "used": {"secrets": "0"}}})
+    connections = [connect(plane) for _ in range(WRITERS)]
+    with concurrent.futures.ThreadPoolExecutor(WRITERS) as pool:
+        for used in range(1, 11):
+            quota = plane.get(QUOTA)
+            quota["status"]["used"]["secrets"] = str(used)
+            writes = [pool.submit(ask, connection, "PUT", f"{QUOTA}/status", quota) for connection in connections]
+            assert sorted(write.result()[0] for write in writes) == [200] + [409] * (WRITERS - 1)
+
+
 def test_a_busy_quota_is_changed_and_stays_exact(planes):
     plane = planes[-1]
     eventually(lambda: is_populated(plane, "default"))

@@ -38,7 +38,8 @@ extension Registry {
         let read: CoreV1.ResourceQuotaStatus = CoreV1.ResourceQuota(unchecked: current.tree).status
         // Others who change the usage, such as kube-apiserver's admission, rely on the conflict. Without a limit, an
         // older leader would not refuse the merge.
-        let isOfController: Bool = operation.caller.name == "system:serviceaccount:kube-system:resourcequota-controller"
+        let controller: UserInfo = .serviceAccount(namespace: "kube-system", name: "resourcequota-controller")
+        let isOfController: Bool = operation.caller.name == controller.name
         guard !read.hard.isEmpty, isOfController || CoreV1.ResourceQuota(unchecked: new).status.used == read.used
         else { return nil }
         let update = QuotaUpdate(old: current.stored.bytes, new: EncodedObject(new, revision: .none).bytes)
