@@ -10,7 +10,7 @@ import Wire
 struct QuotaWaitQueueTests {
     static let cpu: QuotaResource = QuotaResource(quota: "q", name: "cpu")
     var queue: QuotaWaitQueue<String> = QuotaWaitQueue()
-    var finished: Set<String> = []
+    var demands: [String: WorkloadKey.Demand] = [:]
 
     init() { queue.podsRevision = ResourceVersion(10) }
 
@@ -22,11 +22,11 @@ struct QuotaWaitQueueTests {
         QuotaRoom(amounts: [Self.cpu: Quantity(free)], revision: ResourceVersion(revision))
     }
 
-    mutating func refuse(_ owner: String, cpu: Int, created: Int64, since: Int = 0) {
+    mutating func refuse(_ owner: String, cpu: Int, created: Int64, since: Int = 0, hadTurn: Bool = false) {
         let waiter = QuotaWaitQueue<String>.Waiter(
             need: QuotaShortage(amounts: [Self.cpu: Quantity(cpu)]), workload: workload(owner),
             rank: (Timestamp(seconds: created), .zero), since: .seconds(since))
-        queue.refuse(owner, waiter, now: .zero)
+        queue.refuse(owner, waiter, hadTurn: hadTurn, now: .zero)
     }
 
     /// Ends pods of one CPU each.
@@ -36,12 +36,12 @@ struct QuotaWaitQueueTests {
 
     mutating func call(free: Int, now: Int = 0, revision: UInt64 = 10) -> [String] {
         let room: QuotaRoom = room(free, revision: revision)
-        queue.reservations.expire(room, now: .seconds(now)) { [finished] in finished.contains($0.key.name) }
+        queue.reservations.expire(room, now: .seconds(now)) { [demands] in demands[$0.key.name] ?? .unknown }
         return queue.call(room, now: .seconds(now)).owners
     }
 
     func limit(of owner: String, free: Int) -> SaturatingInt? {
-        queue.waiters[owner].flatMap { queue.limit(for: $0, in: room(free), now: .zero) }?.amounts[Self.cpu]?.units
+        queue.waiters[owner].flatMap { queue.limit(for: $0, now: .zero) { room(free) } }?.amounts[Self.cpu]?.units
     }
 
     @Test("calls the oldest owners that fit, and keeps their room")
@@ -68,10 +68,11 @@ struct QuotaWaitQueueTests {
         #expect(call(free: 1, revision: 9) == ["a"])
     }
 
-    @Test("keeps the room of a workload from a Job for a minute")
+    @Test("keeps the room of a workload that lacks pods for a minute")
     mutating func recreate() {
         refuse("job", cpu: 1, created: 1)
         free(8, of: "web")
+        demands["web"] = .lacking
         #expect(call(free: 8, now: 9) == [])
         #expect(limit(of: "job", free: 8) == 0)
         #expect(call(free: 8, now: 59) == [])
@@ -88,7 +89,7 @@ struct QuotaWaitQueueTests {
         #expect(call(free: 2) == ["web"])
     }
 
-    @Test("keeps room from other kinds for as long as they had waited, and five seconds at least")
+    @Test("keeps other room from owners for as long as they had waited, and five seconds at least")
     mutating func shrinking() {
         refuse("old", cpu: 1, created: 1, since: -20)
         refuse("new", cpu: 1, created: 2)
@@ -99,12 +100,28 @@ struct QuotaWaitQueueTests {
         #expect(call(free: 2, now: 20) == ["old"])
     }
 
+    @Test("gives the room of a Job that has enough pods away after five seconds")
+    mutating func lastTasks() {
+        refuse("job-b", cpu: 1, created: 1, since: -100)
+        free(1, of: "job-a")
+        #expect(call(free: 1, now: 4) == [])
+        #expect(call(free: 1, now: 5) == ["job-b"])
+    }
+
+    @Test("sends an owner to the end only after its turn", arguments: [false, true])
+    mutating func turns(hadTurn: Bool) {
+        refuse("job-a", cpu: 1, created: 1)
+        refuse("job-b", cpu: 1, created: 2)
+        refuse("job-a", cpu: 1, created: 3, hadTurn: hadTurn)
+        #expect(call(free: 1) == [hadTurn ? "job-b" : "job-a"])
+    }
+
     @Test("gives away the room of a finished Job at once")
     mutating func finishedJob() {
         refuse("job-b", cpu: 1, created: 1)
         free(1, of: "job-a")
         #expect(call(free: 1) == [])
-        finished = ["job-a"]
+        demands["job-a"] = .over
         #expect(call(free: 1) == ["job-b"])
     }
 

@@ -39,15 +39,28 @@ def single_use_runners(site: Site, chance: random.Random) -> Rounds:
             site.send("DELETE", site.path("pods", pod), {"gracePeriodSeconds": 0}, tolerated=(404,))
 
 
-def short_tasks(site: Site, chance: random.Random) -> Rounds:
+def start_job(site: Site, app: str, **spec: object) -> None:
+    """Its pods run until `finish_tasks` ends them."""
+    template = site.template(app, {"run-duration": "1h"}, restartPolicy="Never", containers=containers(10))
+    site.create("jobs", app, spec={"template": template, **spec})
+
+
+def containers(cpu: int, image: str = "app:1") -> list[dict]:
+    return [{"name": "main", "image": image, "resources": {"requests": {"cpu": f"{cpu}m"}}}]
+
+
+def finish_tasks(site: Site, app: str, rounds: int | None = None) -> Rounds:
     """The pods of a Job succeed as soon as they have been seen ready."""
-    template = site.template(annotations={"run-duration": "1h"}, restartPolicy="Never")
-    spec = {"parallelism": chance.randint(2, 4), "completionMode": chance.choice(["Indexed", "NonIndexed"])}
-    site.create("jobs", "app", spec={"template": template, "completions": 1000, **spec})
-    while True:
-        yield from rest(site, 1)
-        for pod in site.ready():
+    for counter in rest(site, rounds):
+        yield counter
+        for pod in site.ready(app):
             site.patch("pods", pod, metadata={"annotations": {SIMULATED + "run-duration": "0s"}})
+
+
+def short_tasks(site: Site, chance: random.Random) -> Rounds:
+    mode = chance.choice(["Indexed", "NonIndexed"])
+    start_job(site, "app", parallelism=chance.randint(2, 4), completions=1000, completionMode=mode)
+    yield from finish_tasks(site, "app")
 
 
 def agent_beside_bad_nodes(site: Site, chance: random.Random) -> Rounds:
@@ -101,20 +114,29 @@ def vanishing_nodes(site: Site, chance: random.Random) -> Rounds:
     yield from rest(site)
 
 
-def rollout_beside_job(site: Site, chance: random.Random, strategy: dict) -> Rounds:
-    """A Deployment is updated in a full quota, for which a Job waits.
-
-    Only the Deployment's pods are counted: what else the Job gets in Kubernetes depends on when it happens to retry."""
-    replicas, room = chance.randint(4, 8), chance.randint(2, 4)
-    site.create("resourcequotas", "team", spec={"hard": {"pods": str(replicas + room)}})
+def limit(site: Site, pods: int, resource: str = "pods") -> None:
+    """Gives the site a quota for so many pods of the usual size."""
+    site.create("resourcequotas", "team", spec={"hard": {resource: f"{10 * pods}m" if resource == "cpu" else pods}})
     eventually(lambda: site.send("GET", site.path("resourcequotas", "team"))["status"]["used"])
-    site.deploy("deployments", replicas=replicas, strategy=strategy)
-    site.watched.wait_for_ready_pods(site.name, replicas)
-    template = site.template("batch", {"run-duration": "1h"}, restartPolicy="Never")
-    site.create("jobs", "batch", spec={"parallelism": 20, "completions": 20, "template": template})
+
+
+def let_job_wait(site: Site, chance: random.Random, ready: int) -> Rounds:
+    """A Job fills the quota, and wants more.
+
+    Its pods are not counted: what else it gets in Kubernetes depends on when it happens to retry."""
+    site.watched.wait_for_ready_pods(site.name, ready)
+    start_job(site, "batch", parallelism=20, completions=20)
     yield from rest(site, chance.randint(16, 20))
     assert 0 < len(site.ready("batch")) < 20, "the Job does not wait for the quota"
-    site.patch("deployments", "app", spec={"template": {"spec": {"containers": [{"name": "main", "image": "app:2"}]}}})
+
+
+def rollout_beside_job(site: Site, chance: random.Random, strategy: dict) -> Rounds:
+    """A Deployment is updated in a full quota."""
+    replicas = chance.randint(4, 8)
+    limit(site, replicas + chance.randint(2, 4))
+    site.deploy("deployments", replicas=replicas, strategy=strategy)
+    yield from let_job_wait(site, chance, replicas)
+    site.patch("deployments", "app", spec={"template": {"spec": {"containers": containers(10, "app:2")}}})
     yield from rest(site)
 
 
@@ -127,6 +149,70 @@ def rolling_update_beside_job(site: Site, chance: random.Random) -> Rounds:
     return rollout_beside_job(site, chance, {"rollingUpdate": limits})
 
 
+def resizing_beside_job(site: Site, chance: random.Random) -> Rounds:
+    """Pods that stop slowly are replaced by fewer large ones or by more small ones, in a full quota of CPU."""
+    limit(site, 4 + chance.randint(1, 3), "cpu")
+    template = site.template(annotations={"termination-delay": "3s"}, containers=containers(10))
+    site.deploy("deployments", template, replicas=4, strategy={"type": "Recreate"})
+    yield from let_job_wait(site, chance, 4)
+    cpu = chance.choice([5, 20])
+    site.patch("deployments", "app", spec={"replicas": 40 // cpu, "template": {"spec": {"containers": containers(cpu)}}})
+    yield from rest(site)
+
+
+def reinstallation_beside_job(site: Site, chance: random.Random) -> Rounds:
+    """A workload is deleted in a full quota, and soon created again."""
+    resource, replicas = chance.choice(["deployments", "statefulsets"]), chance.randint(2, 4)
+    limit(site, replicas + 2)
+    site.deploy(resource, replicas=replicas)
+    yield from let_job_wait(site, chance, replicas)
+    site.send("DELETE", site.path(resource, "app"))
+    yield from rest(site, chance.randint(1, 3))
+    site.deploy(resource, replicas=replicas)
+    yield from rest(site)
+
+
+def workers_beside_job(site: Site, chance: random.Random) -> Rounds:
+    """A Job without completions loses a pod in a full quota."""
+    workers = chance.randint(2, 4)
+    limit(site, workers + 2, chance.choice(["pods", "cpu"]))
+    start_job(site, "app", parallelism=workers)
+    yield from let_job_wait(site, chance, workers)
+    site.send("DELETE", site.path("pods", site.ready()[0]))
+    yield from rest(site)
+
+
+def short_tasks_beside_job(site: Site, chance: random.Random) -> Rounds:
+    """A Job starts task after task in a full quota."""
+    workers = chance.randint(2, 3)
+    limit(site, workers + 2, chance.choice(["pods", "cpu"]))
+    start_job(site, "app", parallelism=workers, completions=1000)
+    yield from let_job_wait(site, chance, workers)
+    yield from finish_tasks(site, "app")
+
+
+def newcomer_beside_short_tasks(site: Site, chance: random.Random) -> Rounds:
+    """A small workload arrives in a quota that the tasks of an older Job fill."""
+    limit(site, chance.randint(2, 3))
+    start_job(site, "batch", parallelism=20, completions=1000)
+    yield from finish_tasks(site, "batch", chance.randint(3, 6))
+    chance.choice([lambda: start_job(site, "app"), lambda: site.deploy("deployments", replicas=2)])()
+    yield from finish_tasks(site, "batch")
+
+
+def job_after_scale_down(site: Site, chance: random.Random) -> Rounds:
+    """An administrator makes room for a new Job."""
+    replicas = chance.randint(3, 5)
+    limit(site, replicas + 1)
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": "web"}}, "template": site.template("web")}
+    site.create("deployments", "web", spec=spec)
+    site.watched.wait_for_ready_pods(site.name, replicas)
+    start_job(site, "app", parallelism=20, completions=20)
+    yield from rest(site, chance.randint(2, 5))
+    site.patch("deployments", "web", spec={"replicas": chance.randint(0, 1)})
+    yield from rest(site)
+
+
 WORKLOADS = [
     warm_pool,
     single_use_runners,
@@ -136,4 +222,10 @@ WORKLOADS = [
     vanishing_nodes,
     recreation_beside_job,
     rolling_update_beside_job,
+    resizing_beside_job,
+    reinstallation_beside_job,
+    workers_beside_job,
+    short_tasks_beside_job,
+    newcomer_beside_short_tasks,
+    job_after_scale_down,
 ]

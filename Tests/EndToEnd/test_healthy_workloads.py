@@ -1,5 +1,7 @@
 """Healthy workloads that look like loops, or that share a full quota with waiting Jobs."""
 
+import time
+
 import pytest
 
 from api_requests import request
@@ -144,6 +146,8 @@ def test_an_evicted_pod_is_replaced_and_unneeded_room_goes_to_those_that_wait(sp
 def test_a_workload_that_comes_back_finds_its_room(space):
     space.workload("deployments", "web", replicas=3)
     fill_quota(space, 3)
+    # Room is kept from the Job for as long as it has waited.
+    time.sleep(20)
     space.call("DELETE", "deployments/web", {"propagationPolicy": "Foreground"}, APPS)
     eventually(lambda: not space.get("deployments", APPS)["items"])
     space.workload("deployments", "web", replicas=3)
@@ -163,11 +167,13 @@ def test_a_job_without_completions_replaces_its_pod(space):
     assert len(space.pods("batch")) == 2
 
 
-def test_an_older_job_with_short_tasks_leaves_room_for_a_deployment(space):
+def test_an_older_job_with_short_tasks_leaves_room_for_others(space):
     space.quota({"pods": "4"})
     pod = template("batch", {"run-duration": "2s"}, restartPolicy="Never")
     space.create("jobs", "batch", BATCH, parallelism=20, completions=10000, template=pod)
     eventually(lambda: space.events("FailedCreate"))
+    space.create("jobs", "backup", BATCH, template=template("backup", {"run-duration": "1s"}, restartPolicy="Never"))
+    eventually(lambda: space.get("jobs/backup", BATCH)["status"]["succeeded"])
     space.workload("deployments", "web", replicas=3)
     eventually(lambda: len(space.ready("web")) == 3)
     space.call("DELETE", "jobs/batch", {"propagationPolicy": "Background"}, BATCH)

@@ -19,6 +19,8 @@ from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
 from workload_site import Site, WatchedCluster, start_nodes
 
 SEEDS = seeds(range(len(WORKLOADS)))
+#: More seeds at once make the rounds so long that no pod is short-lived.
+BATCH = 7
 ROUNDS = 40
 ROUND_SECONDS_MIN = 1
 #: Martlet is behind in a round if it has less than this share of Kubernetes' ready pods.
@@ -80,14 +82,14 @@ def ready_pods(tmp_path_factory):
     def outcome(start: int):
         twins = Twins(tmp_path_factory.mktemp("twins"))
         try:
-            return play(twins, SEEDS[start : start + len(WORKLOADS)])
+            return play(twins, SEEDS[start : start + BATCH])
         except Exception as error:
             return error
         finally:
             twins.close()
 
     def of_seed(seed: int) -> list[list[int]]:
-        found = outcome(SEEDS.index(seed) // len(WORKLOADS) * len(WORKLOADS))
+        found = outcome(SEEDS.index(seed) // BATCH * BATCH)
         if isinstance(found, Exception):
             raise found
         return found[seed]

@@ -221,7 +221,7 @@ final class ControllerLoop: Sendable {
             key, written: results.updates.filter { isStoredAsSent($0.sent) }.map(\.version))
         if let sample = history.creations.sample { results.fate = limiter.fate(of: sample, taken: results.taken) }
         if let shortage = results.shortage {
-            results.waitingCount = quotaQueues.refuse(owner, shortage, object: object(key), arrival: start)
+            results.waitingCount = quotaQueues.refuse(owner, shortage, object: object(key), after: results)
         } else {
             quotaQueues.leave(owner)
         }

@@ -124,7 +124,7 @@ extension Writer {
             if isAborted { break }
             guard writes.allSatisfy(\.isCreation) else { continue }
             if Self.areIdentical(writes) || hadFailed && !hasProgressed { break }
-            writes[batch.upperBound...].shuffle()
+            if all.failure != nil { writes[batch.upperBound...].shuffle() }
         }
         return all
     }

@@ -7,7 +7,7 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
     struct Waiter: Sendable {
         var need: QuotaShortage
         let workload: WorkloadKey
-        /// The workload's creation, and the arrival that orders the owners of one second.
+        /// The workload's creation or its last turn, and the arrival that orders the owners of one second.
         let rank: (created: Timestamp, arrival: Duration)
         let since: Duration
     }
@@ -25,7 +25,9 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
     /// The quota of this revision is outdated, since it has refused an owner that seemed to fit.
     private var outdated: (revision: ResourceVersion, until: Duration)?
 
-    mutating func refuse(_ owner: Owner, _ waiter: Waiter, now: Duration) {
+    /// An owner keeps its place unless it has created something.
+    mutating func refuse(_ owner: Owner, _ waiter: Waiter, hadTurn: Bool, now: Duration) {
+        if hadTurn { waiters[owner] = nil }
         waiters[owner, default: waiter].need = waiter.need
         if let revision = called.removeValue(forKey: owner) { outdated = (revision, now + Self.lagMax) }
     }
@@ -47,14 +49,10 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
             (isReplacing(waiter) ? 0 : waiter.workload.isJob ? 2 : 1, waiter.rank.created, waiter.rank.arrival)
         }
         var free: QuotaRoom = room
-        var unreserved: QuotaRoom = reservations.part(of: room, for: nil, waitingSince: nil, now: now)
         let fitting = waiters.filter { room.fits($0.value.need) }.sorted { order($0.value) < order($1.value) }
         let owners: [Owner] = fitting.compactMap { owner, waiter in
-            guard free.fits(waiter.need) else { return nil }
-            let mayUse: Bool =
-                unreserved.take(waiter.need)
-                || order(waiter).0 < 2 && part(of: room, for: waiter, now: now).fits(waiter.need)
-            return mayUse && free.take(waiter.need) ? owner : nil
+            guard free.fits(waiter.need), part(of: free, for: waiter, now: now).fits(waiter.need) else { return nil }
+            return free.take(waiter.need) ? owner : nil
         }
         let new: [Owner] = owners.filter { called[$0] == nil }
         for owner in new { called[owner] = room.revision }
@@ -62,19 +60,18 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
     }
 
     /// Returns the room that an owner may use when something else has woken it; nil if only the quota limits it.
-    func limit(for waiter: Waiter, in room: QuotaRoom, now: Duration) -> QuotaRoom? {
+    func limit(for waiter: Waiter, now: Duration, room: () -> QuotaRoom) -> QuotaRoom? {
         let isLast: Bool = waiter.workload.isJob && !isReplacing(waiter)
         let ahead: [Waiter] = isLast ? waiters.values.filter { !$0.workload.isJob } : []
-        var part: QuotaRoom = part(of: room, for: waiter, now: now)
-        for other in ahead { _ = part.take(other.need) }
-        return ahead.isEmpty && waiter.need.amounts.keys.allSatisfy { part.amounts[$0] == room.amounts[$0] }
-            ? nil : part
+        guard !ahead.isEmpty || !reservations.isEmpty else { return nil }
+        let all: QuotaRoom = room()
+        let own: QuotaRoom = ahead.reduce(into: part(of: all, for: waiter, now: now)) { _ = $0.take($1.need) }
+        return ahead.isEmpty && waiter.need.amounts.keys.allSatisfy { own.amounts[$0] == all.amounts[$0] } ? nil : own
     }
 
     private func isReplacing(_ waiter: Waiter) -> Bool { reservations.has(waiter.workload) }
 
     private func part(of room: QuotaRoom, for waiter: Waiter, now: Duration) -> QuotaRoom {
-        reservations.part(
-            of: room, for: waiter.workload, waitingSince: waiter.workload.isJob ? nil : waiter.since, now: now)
+        reservations.part(of: room, for: waiter.workload, waitingSince: waiter.since, now: now)
     }
 }

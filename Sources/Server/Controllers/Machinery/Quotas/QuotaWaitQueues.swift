@@ -34,12 +34,15 @@ final class QuotaWaitQueues: Sendable {
     private var quotas: Informer { informers.informer(CoreV1.ResourceQuota.messageType, .namespace) }
 
     /// Returns how many owners wait in the namespace.
-    func refuse(_ owner: Owner, _ need: QuotaShortage, object: Message?, arrival: Duration) -> Int {
+    func refuse(_ owner: Owner, _ need: QuotaShortage, object: Message?, after results: Attempt.Results) -> Int {
         let workload: WorkloadKey = WorkloadKey(object?.type, owner.key, informers)
         let created: Timestamp = (workload.object(informers) ?? object)?.objectMeta.creationTimestamp ?? time.now
+        let hadTurn: Bool = !results.created.isEmpty
         let waiter: Queue.Waiter = Queue.Waiter(
-            need: need, workload: workload, rank: (created, arrival), since: time.uptime)
-        queues.withLock { $0[owner.key.namespace, default: Queue()].refuse(owner, waiter, now: time.uptime) }
+            need: need, workload: workload, rank: (hadTurn ? time.now : created, results.start), since: time.uptime)
+        queues.withLock {
+            $0[owner.key.namespace, default: Queue()].refuse(owner, waiter, hadTurn: hadTurn, now: time.uptime)
+        }
         isNeeded.open()
         return change(owner.key.namespace) { _ in true }
     }
@@ -56,7 +59,7 @@ final class QuotaWaitQueues: Sendable {
         guard let queue = queues.withLock({ $0[owner.key.namespace] }), let waiter = queue.waiters[owner] else {
             return nil
         }
-        return queue.limit(for: waiter, in: room(in: owner.key.namespace), now: time.uptime).map { (waiter.need, $0) }
+        return queue.limit(for: waiter, now: time.uptime) { room(in: owner.key.namespace) }.map { (waiter.need, $0) }
     }
 
     /// Runs until the task is cancelled.
@@ -69,7 +72,10 @@ final class QuotaWaitQueues: Sendable {
         informers.informer(CoreV1.LimitRange.messageType).onChange { [weak self] range in
             // It can change what each owner needs. The delay lets the admission of every member see it.
             let queue: Queue? = self?.queues.withLock { $0[range.key.namespace] }
-            for owner in (queue?.waiters ?? [:]).keys { owner.workers.add(owner.key, after: .seconds(1)) }
+            for owner in (queue?.waiters ?? [:]).keys {
+                self?.leave(owner)
+                owner.workers.add(owner.key, after: .seconds(1))
+            }
         }
         await quotas.waitUntilSynced()
         await namespaces.run(count: 1) { [self] namespace in
@@ -77,7 +83,7 @@ final class QuotaWaitQueues: Sendable {
             let turn: (owners: [Owner], delay: Duration?)? = queues.withLock { queues in
                 guard var queue = queues.removeValue(forKey: namespace) else { return nil }
                 defer { if !queue.waiters.isEmpty || !queue.reservations.isEmpty { queues[namespace] = queue } }
-                queue.reservations.expire(room, now: time.uptime) { $0.isOver(informers) }
+                queue.reservations.expire(room, now: time.uptime) { $0.demand(informers) }
                 return queue.call(room, now: time.uptime)
             }
             for owner in turn?.owners ?? [] { owner.workers.add(owner.key) }
@@ -95,15 +101,23 @@ final class QuotaWaitQueues: Sendable {
             }
             let key: ObjectKey = ObjectKey(namespace: event.key.namespace, name: owner.name)
             let workload: WorkloadKey = WorkloadKey(Schema.kind(owner.apiVersion, owner.kind), key, informers)
-            // A Job's next task replaces nothing.
-            let isDone: Bool = workload.isJob && event.new.flatMap(CoreV1.Pod.init)?.status.phase == "Succeeded"
             if event.old == nil, queue.reservations.has(workload) {
                 let revision: ResourceVersion = ResourceVersion(pod.objectMeta.resourceVersion) ?? pods.revision
                 queue.reservations.replace(usage(of: pod), in: workload, at: revision)
-            } else if event.old != nil, !isDone, !queue.waiters.isEmpty {
+            } else if event.old != nil, !queue.waiters.isEmpty, keepsRoom(workload, of: event.new, in: queue) {
                 queue.reservations.free(usage(of: pod), of: workload, now: time.uptime)
             }
             return true
+        }
+    }
+
+    /// The next task replaces nothing, so the room of one that has succeeded is kept only from Jobs that have pods.
+    private func keepsRoom(_ workload: WorkloadKey, of ended: Message?, in queue: Queue) -> Bool {
+        let pod: CoreV1.Pod? = ended.flatMap(CoreV1.Pod.init)
+        guard pod?.status.phase == "Succeeded", pod?.spec.restartPolicy != "Always" else { return true }
+        return queue.waiters.values.allSatisfy { waiter in
+            waiter.workload == workload
+                || waiter.workload.object(informers).flatMap(BatchV1.Job.init)?.status.active ?? 0 > 0
         }
     }
 

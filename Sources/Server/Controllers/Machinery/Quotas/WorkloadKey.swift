@@ -1,0 +1,42 @@
+import APIClient
+import Kubernetes
+import Wire
+
+/// The object that wants pods replaced: their controller, or that of their ReplicaSet. The custom resources of a
+/// namespace count as one workload, because many of them live only as long as one pod.
+struct WorkloadKey: Hashable, Sendable {
+    /// Whether it will create more pods. One that is gone or has enough may be recreated or scaled up again.
+    enum Demand: Sendable { case lacking, unknown, over }
+
+    /// Nil for custom resources.
+    let type: MessageType?
+    let key: ObjectKey
+}
+
+extension WorkloadKey {
+    init(_ type: MessageType?, _ key: ObjectKey, _ informers: InformerSet) {
+        let set: Message? = type === AppsV1.ReplicaSet.messageType ? type.flatMap(informers.existing)?.object(key) : nil
+        let owner: MetaV1.OwnerReference? = set?.objectMeta.controllerReference
+        self.type = owner.map { Schema.kind($0.apiVersion, $0.kind) } ?? type
+        self.key = ObjectKey(namespace: key.namespace, name: self.type == nil ? "" : owner?.name ?? key.name)
+    }
+
+    var isJob: Bool { type === BatchV1.Job.messageType }
+
+    func object(_ informers: InformerSet) -> Message? { type.flatMap(informers.existing)?.object(key) }
+
+    func demand(_ informers: InformerSet) -> Demand {
+        guard let object = object(informers), !object.objectMeta.isBeingDeleted else { return isJob ? .over : .unknown }
+        if let job = BatchV1.Job(object), job.isFinished || job.isSuspended { return .over }
+        return Self.lacksPods(object) ? .lacking : .unknown
+    }
+
+    /// Other kinds ask for a replacement as soon as a pod is deleted.
+    private static func lacksPods(_ object: Message) -> Bool {
+        if let set = AppsV1.Deployment(object) { return set.status.updatedReplicas < set.spec.replicas ?? 1 }
+        if let set = AppsV1.StatefulSet(object) { return set.status.replicas < set.spec.replicas ?? 1 }
+        guard let job = BatchV1.Job(object), case let done = job.status.succeeded else { return false }
+        let tasks: Int = job.spec.completions.map { $0 - done } ?? (done > 0 ? 0 : .max)
+        return job.status.active < min(job.spec.parallelism ?? 1, tasks)
+    }
+}
