@@ -6,8 +6,11 @@ import Wire
 // Old API versions had the field `spec.rollbackTo`. Its annotation still works.
 
 extension AppsV1.Deployment {
-    /// The revision to roll back to, where 0 means the previous one; nil unless the annotation has a number.
-    var rollbackRevision: Int? { metadata.annotation(DeploymentAnnotation.rollbackTo).flatMap { Int($0) } }
+    /// The revision to roll back to, where 0 means the previous one. Other text counts as a revision that does not exist,
+    /// so that it is removed: kube-apiserver cannot read a Deployment that has it.
+    var rollbackRevision: Int? {
+        metadata.annotation(DeploymentAnnotation.rollbackTo).flatMap { $0.isEmpty ? nil : Int($0) ?? .max }
+    }
 
     /// Returns the update that takes the template and the annotations of a revision, and ends the request in any case.
     ///
