@@ -31,7 +31,7 @@ struct QuotaWaitQueueTests {
 
     /// Ends pods of one CPU each.
     mutating func free(_ count: Int, of owner: String) {
-        for _ in 0..<count { queue.reservations.free([Self.cpu: Quantity(1)], of: workload(owner), now: .zero) }
+        for _ in 0..<count { queue.reservations.free([Self.cpu: Quantity(1)], of: workload(owner), at: .zero) }
     }
 
     mutating func call(free: Int, now: Int = 0, revision: UInt64 = 10) -> [String] {

@@ -84,6 +84,9 @@ def template(app, simulated=None, **spec):
     }
 
 
+WITHOUT_GRACE = template("web", terminationGracePeriodSeconds=0)
+
+
 def fill_quota(space, count):
     """Leaves a Job two pods beside `count` of the workload `web`. The Job wants more."""
     eventually(lambda: len(space.ready("web")) == count)
@@ -108,12 +111,15 @@ def fill_quota(space, count):
         ("deployments", 3, {"replicas": 3, "strategy": {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}}),
         ("statefulsets", 3, {"replicas": 3}),
         ("daemonsets", 3, {}),
+        ("deployments", 3, {"replicas": 3, "strategy": {"type": "Recreate"}, "pod": WITHOUT_GRACE}),
+        ("statefulsets", 3, {"replicas": 3, "pod": WITHOUT_GRACE}),
     ],
-    ids=["recreate", "surge", "no-surge", "stateful", "daemon"],
+    ids=["recreate", "surge", "no-surge", "stateful", "daemon", "recreate-at-once", "stateful-at-once"],
 )
 def test_a_rollout_keeps_its_room_beside_a_waiting_job(space, resource, count, spec):
     space.workload(resource, "web", **spec)
     fill_quota(space, count)
+    space.create("limitranges", "new", limits=[{"type": "Container", "defaultRequest": {"cpu": "1m"}}])
     space.change(
         f"{resource}/web", lambda it: it["spec"]["template"]["spec"]["containers"][0].update(image="web:2"), APPS
     )
@@ -153,6 +159,52 @@ def test_a_workload_that_comes_back_finds_its_room(space):
     space.workload("deployments", "web", replicas=3)
     eventually(lambda: len(space.pods("batch")) > 2 or len(space.ready("web")) == 3)
     assert len(space.pods("batch")) == 2
+
+
+def test_a_bare_pod_that_comes_back_finds_its_room(space):
+    pod = {**WITHOUT_GRACE, "metadata": {"name": "web", "labels": {"app": "web"}}}
+    space.call("POST", "pods", pod)
+    fill_quota(space, 1)
+    time.sleep(10)
+    space.call("DELETE", "pods/web")
+    time.sleep(1)
+    space.call("POST", "pods", pod)
+    assert len(space.pods("batch")) == 2
+
+
+def test_pods_that_their_node_does_not_end_keep_their_room(space):
+    pod = template("web", terminationGracePeriodSeconds=1, nodeName="absent")
+    space.workload("statefulsets", "web", pod, replicas=2, podManagementPolicy="Parallel")
+    eventually(lambda: len(space.pods("web")) == 2)
+    space.quota({"pods": "2"})
+    space.create("jobs", "batch", BATCH, template=template("batch", {"run-duration": "1h"}, restartPolicy="Never"))
+    eventually(lambda: space.events("FailedCreate"))
+    space.call("DELETE", "pods")
+    eventually(lambda: space.pods("batch") or space.get("resourcequotas/team")["status"]["used"]["pods"] == "0")
+    time.sleep(2)
+    assert not space.pods("batch")
+
+
+def test_a_job_keeps_its_only_pod_from_task_to_task(space):
+    space.quota({"pods": "1"})
+    pod = template("web", restartPolicy="Never", schedulerName="none")
+    space.create("jobs", "steps", BATCH, completions=5, template=pod)
+    eventually(lambda: space.pods("web"))
+    space.create("jobs", "batch", BATCH, template=template("batch", {"run-duration": "1h"}, restartPolicy="Never"))
+    eventually(lambda: space.events("FailedCreate"))
+    for _ in range(5):
+        [task] = eventually(lambda: space.get("pods?fieldSelector=status.phase%3DPending")["items"])
+        assert not space.pods("batch")
+        space.change(f"pods/{task['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
+    eventually(lambda: space.pods("batch"))
+
+
+def test_a_rollback_to_no_number_is_removed(space):
+    key = "deprecated.deployment.rollback.to"
+    space.workload("deployments", "web", replicas=0)
+    space.change("deployments/web", lambda it: it["metadata"].setdefault("annotations", {}).update({key: "x"}), APPS)
+    eventually(lambda: space.events("DeploymentRollbackRevisionNotFound"))
+    assert key not in space.get("deployments/web", APPS)["metadata"]["annotations"]
 
 
 def test_a_job_without_completions_replaces_its_pod(space):

@@ -199,7 +199,6 @@ final class ControllerLoop: Sendable {
             if workers.resetDropped() { addAll(feeds) }
             return await attempt(key, rules, setup, object, work)
         }
-        quotaQueues.leave(allOf: workers)
         for (informer, id) in handlers { informer.remove(id) }
         for kept in reads.withLock({ exchange(&$0, with: [:]) }).values { kept.forget() }
     }

@@ -55,19 +55,16 @@ public final class ControllerSet: Sendable {
     }
 
     private func run(_ type: any Controller.Type) async {
-        let controller = type.name
         var logger = self.logger
-        logger[metadataKey: "controller"] = "\(controller)"
+        logger[metadataKey: "controller"] = "\(type.name)"
         let client = clients(type.identity)
         let events = EventRecorder(
-            client: client, component: controller, time: time, logger: logger, failures: failures)
+            client: client, component: type.name, time: time, logger: logger, failures: failures)
         let loopEvents: EventRecorder = EventRecorder(
-            client: watcher, component: controller, time: time, logger: logger, failures: failures)
+            client: watcher, component: type.name, time: time, logger: logger, failures: failures)
         let context = ControllerContext(
-            client: client, name: controller, informers: informers.scoped(), kinds: kinds, events: events,
-            loopEvents: loopEvents,
-            failures: failures,
-            time: time,
+            client: client, name: type.name, informers: informers.scoped(), kinds: kinds, events: events,
+            loopEvents: loopEvents, failures: failures, time: time,
             logger: logger, settings: settings, timers: timers, quotaQueues: quotaQueues)
         await withDiscardingTaskGroup { group in
             group.addTask { await events.run() }

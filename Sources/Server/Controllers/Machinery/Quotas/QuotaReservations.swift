@@ -25,11 +25,11 @@ struct QuotaReservations: Sendable {
 
     func has(_ workload: WorkloadKey) -> Bool { freed[workload] != nil }
 
-    mutating func free(_ usage: Usage, of workload: WorkloadKey, now: Duration) {
-        if let last = freed[workload]?.enumerated().first(where: { now - $0.element.time < Self.reviewPeriod }) {
-            freed[workload]?[last.offset].usage.merge(usage, uniquingKeysWith: +)
+    mutating func free(_ usage: Usage, of workload: WorkloadKey, at time: Duration) {
+        if let index = freed[workload]?.lastIndex(where: { $0.time.components.seconds == time.components.seconds }) {
+            freed[workload]?[index].usage.merge(usage, uniquingKeysWith: +)
         } else if freed.count < Self.countMax {
-            freed[workload, default: []].append((usage, now))
+            freed[workload, default: []].append((usage, time))
         }
     }
 
@@ -59,13 +59,14 @@ struct QuotaReservations: Sendable {
         }
     }
 
-    /// Returns the part of `room` that a workload may use: all that is not kept from it, and at least its own.
-    func part(of room: QuotaRoom, for workload: WorkloadKey, waitingSince since: Duration, now: Duration) -> QuotaRoom {
-        let own: [Usage] = freed[workload]?.map(\.usage) ?? []
+    /// Returns the part of `room` that a waiter may use: all that is not kept from it, and at least its own.
+    func part<Owner>(of room: QuotaRoom, for waiter: QuotaWaitQueue<Owner>.Waiter, now: Duration) -> QuotaRoom {
+        let own: [Usage] = freed[waiter.workload]?.map(\.usage) ?? []
         var others: [Usage] = []
-        for (other, all) in freed where other != workload {
+        for (other, all) in freed where other != waiter.workload {
             let least: Duration = demands[other] == .lacking ? Self.holdMax : Self.holdMin
-            others += all.filter { now - $0.time < max(least, other.isJob ? .zero : $0.time - since) }.map(\.usage)
+            others += all.filter { now - $0.time < max(least, other.isJob ? .zero : $0.time - waiter.since) }.map(
+                \.usage)
         }
         var part: QuotaRoom = room
         for (resource, free) in room.amounts {

@@ -49,9 +49,12 @@ final class QuotaWaitQueues: Sendable {
 
     func leave(_ owner: Owner) { change(owner.key.namespace) { $0.leave(owner) } }
 
-    /// Removes the owners of a loop that has ended.
-    func leave(allOf workers: Workers<ObjectKey>) {
-        queues.withLock { $0.values.flatMap { $0.waiters.keys.filter { $0.workers === workers } } }.forEach(leave)
+    /// Reserves the room of a pod that its node has not ended in time. Kubernetes frees it up to `delay` later.
+    func reserve(overdue pod: Message, delay: Duration) {
+        change(pod.objectMeta.namespace) { queue in
+            queue.reservations.free(usage(of: pod), of: WorkloadKey(of: pod, informers), at: time.uptime + delay)
+            return true
+        }
     }
 
     /// Returns what a waiting owner needs and the room that it may use; nil if only the quota limits it.
@@ -69,13 +72,11 @@ final class QuotaWaitQueues: Sendable {
         let pods: Informer = informers.informer(CoreV1.Pod.messageType)
         pods.onChange { [weak self, unowned pods] in self?.note($0, in: pods) }
         quotas.onChange { [weak self] in self?.change($0.key.namespace) { _ in true } }
-        informers.informer(CoreV1.LimitRange.messageType).onChange { [weak self] range in
+        informers.informer(CoreV1.LimitRange.messageType).onChange { [weak self, time] range in
             // It can change what each owner needs. The delay lets the admission of every member see it.
+            self?.queues.withLock { $0[range.key.namespace]?.doubtsNeedsUntil = time.uptime + .seconds(5) }
             let queue: Queue? = self?.queues.withLock { $0[range.key.namespace] }
-            for owner in (queue?.waiters ?? [:]).keys {
-                self?.leave(owner)
-                owner.workers.add(owner.key, after: .seconds(1))
-            }
+            for owner in (queue?.waiters ?? [:]).keys { owner.workers.add(owner.key, after: .seconds(1)) }
         }
         await quotas.waitUntilSynced()
         await namespaces.run(count: 1) { [self] namespace in
@@ -95,30 +96,27 @@ final class QuotaWaitQueues: Sendable {
     private func note(_ event: ObjectChange, in pods: Informer) {
         change(event.key.namespace) { queue in
             queue.podsRevision = max(queue.podsRevision, pods.revision)
-            let live = [event.old, event.new].compactMap { $0 }.filter { CoreV1.Pod($0)?.hasEnded == false }
-            guard live.count == 1, let pod = live.first, let owner = pod.objectMeta.controllerReference else {
-                return queue.podsLagSince != nil
-            }
-            let key: ObjectKey = ObjectKey(namespace: event.key.namespace, name: owner.name)
-            let workload: WorkloadKey = WorkloadKey(Schema.kind(owner.apiVersion, owner.kind), key, informers)
+            let live: [Message] = [event.old, event.new].compactMap { $0 }
+                .filter { CoreV1.Pod($0)?.hasEnded == false && $0.objectMeta.deletionGracePeriodSeconds != 0 }
+            guard live.count == 1, let pod = live.first else { return queue.podsLagSince != nil }
+            let workload: WorkloadKey = WorkloadKey(of: pod, informers)
             if event.old == nil, queue.reservations.has(workload) {
                 let revision: ResourceVersion = ResourceVersion(pod.objectMeta.resourceVersion) ?? pods.revision
                 queue.reservations.replace(usage(of: pod), in: workload, at: revision)
             } else if event.old != nil, !queue.waiters.isEmpty, keepsRoom(workload, of: event.new, in: queue) {
-                queue.reservations.free(usage(of: pod), of: workload, now: time.uptime)
+                queue.reservations.free(usage(of: pod), of: workload, at: time.uptime)
             }
             return true
         }
     }
 
-    /// The next task replaces nothing, so the room of one that has succeeded is kept only from Jobs that have pods.
+    /// The room of a task that has succeeded is kept only from Jobs: from those with pods, or from all if it was the only one.
     private func keepsRoom(_ workload: WorkloadKey, of ended: Message?, in queue: Queue) -> Bool {
         let pod: CoreV1.Pod? = ended.flatMap(CoreV1.Pod.init)
         guard pod?.status.phase == "Succeeded", pod?.spec.restartPolicy != "Always" else { return true }
-        return queue.waiters.values.allSatisfy { waiter in
-            waiter.workload == workload
-                || waiter.workload.object(informers).flatMap(BatchV1.Job.init)?.status.active ?? 0 > 0
-        }
+        let job: BatchV1.Job? = workload.job(informers)
+        let activeMin: Int = job.map { $0.status.active <= 1 && $0.spec.completions ?? 0 > 1 } == true ? 0 : 1
+        return queue.waiters.values.allSatisfy { $0.workload.job(informers)?.status.active ?? -1 >= activeMin }
     }
 
     /// Changes a queue that exists. If `body` returns true, reviews it soon, and returns its length.
@@ -132,7 +130,7 @@ final class QuotaWaitQueues: Sendable {
     }
 
     private func usage(of pod: Message) -> [QuotaResource: Quantity] {
-        let used: [String: Quantity] = QuotaUsage.of(pod, now: time.now)
+        let used: [String: Quantity] = QuotaUsage.of(pod, now: pod.objectMeta.deletionTimestamp ?? time.now)
         let all: [CoreV1.ResourceQuota] = quotas.views(CoreV1.ResourceQuota.self, .namespace, pod.objectMeta.namespace)
         return all.filter { $0.includes(pod) }.reduce(into: [:]) { usage, quota in
             for (name, amount) in used { usage[QuotaResource(quota: quota.metadata.name, name: name)] = amount }

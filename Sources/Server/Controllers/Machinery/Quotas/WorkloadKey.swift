@@ -2,13 +2,13 @@ import APIClient
 import Kubernetes
 import Wire
 
-/// The object that wants pods replaced: their controller, or that of their ReplicaSet. The custom resources of a
-/// namespace count as one workload, because many of them live only as long as one pod.
+/// The object that wants pods replaced: their controller, or that of their ReplicaSet. The custom resources and bare
+/// pods of a namespace count as one workload, because many of them live only as long as one pod.
 struct WorkloadKey: Hashable, Sendable {
     /// Whether it will create more pods. One that is gone or has enough may be recreated or scaled up again.
     enum Demand: Sendable { case lacking, unknown, over }
 
-    /// Nil for custom resources.
+    /// Nil for custom resources and bare pods.
     let type: MessageType?
     let key: ObjectKey
 }
@@ -21,9 +21,16 @@ extension WorkloadKey {
         self.key = ObjectKey(namespace: key.namespace, name: self.type == nil ? "" : owner?.name ?? key.name)
     }
 
+    init(of pod: Message, _ informers: InformerSet) {
+        let owner: MetaV1.OwnerReference? = pod.objectMeta.controllerReference
+        let key: ObjectKey = ObjectKey(namespace: pod.objectMeta.namespace, name: owner?.name ?? "")
+        self.init(owner.flatMap { Schema.kind($0.apiVersion, $0.kind) }, key, informers)
+    }
+
     var isJob: Bool { type === BatchV1.Job.messageType }
 
     func object(_ informers: InformerSet) -> Message? { type.flatMap(informers.existing)?.object(key) }
+    func job(_ informers: InformerSet) -> BatchV1.Job? { object(informers).flatMap(BatchV1.Job.init) }
 
     func demand(_ informers: InformerSet) -> Demand {
         guard let object = object(informers), !object.objectMeta.isBeingDeleted else { return isJob ? .over : .unknown }
