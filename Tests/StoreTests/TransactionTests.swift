@@ -23,6 +23,25 @@ struct TransactionTests {
         store.close()
     }
 
+    @Test(arguments: [false, true]) func testsAValueThatHasChanged(merges: Bool) async throws {
+        let own = try Scratch()
+        var options = StoreOptions()
+        options.passes = { value, test in value.starts(with: test) }
+        let store = try Store.open(directory: own.path, options: options)
+        let seen = try await store.put(.text("door"), .text("open"))
+        let transaction = Transaction(
+            if: [Compare(.text("door"), passing: .text("open"), at: seen)], then: [.put(key: .text("a"), value: [])],
+            merging: merges ? [Merge(.text("sum"), .text("1"))] : [])
+        #expect(try await store.propose(transaction).succeeded)
+        try await store.put("door", "open and painted")
+        #expect(try await store.propose(transaction).succeeded)
+        try await store.put("door", "closed")
+        #expect(try await !store.propose(transaction).succeeded)
+        _ = try await store.delete(.text("door"))
+        #expect(try await !store.propose(transaction).succeeded)
+        store.close()
+    }
+
     @Test func canGiveEachChangeARevisionOfItsOwn() async throws {
         let own = try Scratch()
         var options = StoreOptions()

@@ -144,11 +144,13 @@ extension Compare {
             bytes.append(field: 5, revision: Revision(version))
         case .value(let value): bytes.append(field: 6, message: value)
         }
+        if let test { bytes.append(field: 7, message: test) }
         return bytes
     }
 
     fileprivate init(_ reader: inout FieldReader) throws(PeerFrameError) {
         var (range, relation, subject): (KeyRange?, Relation, Subject?) = (nil, .equal, nil)
+        var test: [UInt8]?
         let outer = try reader.enter()
         while let tag = try reader.nextTag() {
             switch tag {
@@ -161,12 +163,14 @@ extension Compare {
             case 4 << 3: subject = .modRevision(try reader.revision())
             case 5 << 3: subject = .version(try reader.revision().number)
             case 6 << 3 | 2: subject = .value(try reader.bytes())
+            case 7 << 3 | 2: test = try reader.bytes()
             default: try reader.skip(tag)
             }
         }
         reader.leave(to: outer)
         guard let range, let subject else { throw reader.failure }
         self.init(range, relation, subject)
+        self.test = test
     }
 }
 

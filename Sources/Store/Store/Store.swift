@@ -308,6 +308,8 @@ public struct StoreOptions: Sendable {
     public var quotaBytes: @Sendable (_ dataBytes: Int) -> Int? = { _ in nil }
     /// Executes the merges of transactions that this member decides, on the writer's thread: all changes, or none.
     public var merge: @Sendable (_ value: [UInt8], _ changes: [[UInt8]]) -> Merge.Result = { _, _ in .unchanged }
+    /// Executes the tests of compares that this member decides, on the writer's thread.
+    public var passes: @Sendable (_ value: [UInt8], _ test: [UInt8]) -> Bool = { _, _ in false }
     /// Nil stores values as they are.
     public var encryption: (any ValueEncryption)?
     public var disk: any Disk = PosixDisk()

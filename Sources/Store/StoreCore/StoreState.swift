@@ -69,6 +69,11 @@ package struct StoreState: ~Copyable, Sendable {
         keys.place(of: key, at: revision)
     }
 
+    /// Where the newest version of `key` lies; nil if there is none, or if it is that of `revision`.
+    package func place(of key: [UInt8], unlessAt revision: Revision) -> Place? {
+        keys.newest(key.raw).flatMap { $0.modRevision == revision ? nil : $0.place }
+    }
+
     /// Places found in a range so far.
     package struct Matches: Sendable {
         var matches = KeySpace.Matches()

@@ -49,6 +49,8 @@ public struct Compare: Sendable {
     public var range: KeyRange
     public var relation: Relation
     public var subject: Subject
+    /// See ``init(_:passing:at:)``.
+    public package(set) var test: [UInt8]?
 
     public init(_ range: KeyRange, _ relation: Relation, _ subject: Subject) {
         (self.range, self.relation, self.subject) = (range, relation, subject)
@@ -56,6 +58,14 @@ public struct Compare: Sendable {
 
     public init(_ key: [UInt8], _ relation: Relation, _ subject: Subject) {
         self.init(.key(key), relation, subject)
+    }
+
+    /// Holds if the value of `key` passes `test`, as it has at `revision`. `StoreOptions.passes` has the function.
+    ///
+    /// The value is read only if it has changed. For leaders of earlier versions, any change makes the compare false.
+    public init(_ key: [UInt8], passing test: [UInt8], at revision: Revision) {
+        self.init(key, .equal, .modRevision(revision))
+        self.test = test
     }
 
     /// Never true.

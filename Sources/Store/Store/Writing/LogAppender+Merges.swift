@@ -31,6 +31,7 @@ extension LogAppender {
         guard replica.refusal(of: .transaction(transaction)) == nil else { return nil }
         do throws(StoreError) {
             guard var merged = try executingMerges(of: transaction) else { return nil }
+            try removePassedTests(from: &merged)
             let holds: Bool = try shared.state.withLock { [merged] state throws(StoreError) in
                 try replica.succeeds(merged, state.core, files)
             }

@@ -157,9 +157,29 @@ struct LogAppender: ~Copyable {
     mutating func decide(_ proposal: Proposal, _ completion: @escaping Completion) throws(StoreError) {
         // Another member may have passed it on.
         if isRefusedForSpace(proposal) { return answer(completion, .failure(.noSpace)) }
-        if case .transaction(let transaction) = proposal, !transaction.merges.isEmpty {
-            return try decide(merging: transaction, completion)
+        guard case .transaction(var transaction) = proposal else { return try decide(plain: proposal, completion) }
+        guard transaction.merges.isEmpty else { return try decide(merging: transaction, completion) }
+        do throws(StoreError) { try removePassedTests(from: &transaction) } catch {
+            if case .system = error { throw error }
+            return answer(completion, .failure(error))
         }
+        try decide(plain: .transaction(transaction), completion)
+    }
+
+    /// Removes the compares whose keys have changed, and still pass their tests. The state decides the others.
+    func removePassedTests(from transaction: inout Transaction) throws(StoreError) {
+        for index in transaction.compares.indices.reversed() {
+            guard let test = transaction.compares[index].test,
+                case .modRevision(let revision) = transaction.compares[index].subject
+            else { continue }
+            let key: [UInt8] = transaction.compares[index].range.start
+            guard let place = shared.state.withLock({ $0.core.place(of: key, unlessAt: revision) }) else { continue }
+            let value: [UInt8] = options.decrypted(try replica.value(at: place, files), of: key)
+            if options.passes(value, test) { transaction.compares.remove(at: index) }
+        }
+    }
+
+    private mutating func decide(plain proposal: Proposal, _ completion: @escaping Completion) throws(StoreError) {
         if try decideIfItFits(proposal, completion) { return }
         do throws(StoreError) {
             try reserveSpace { replica, core in replica.bytesNeeded(for: proposal, core) }

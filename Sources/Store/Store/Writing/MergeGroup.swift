@@ -2,7 +2,8 @@ internal import StoreCore
 
 /// Transactions with merges that are decided as one, so that each merged value is computed and written once.
 ///
-/// Each changes one key, and depends on no other. So deciding them together has the result of some order of them.
+/// Each changes one key, and depends on none that an earlier one changes. So deciding them together has the result of
+/// their order.
 struct MergeGroup {
     struct Member {
         let transaction: Transaction
@@ -20,7 +21,9 @@ struct MergeGroup {
     /// Returns false if the group is full or has the transaction's key, or if the transaction belongs in no group.
     mutating func add(_ member: Member) -> Bool {
         guard let (key, valueBytes) = member.transaction.onlyChange, members.count < Self.membersMax,
-            bytes + valueBytes <= Self.bytesMax, keys.insert(key).inserted
+            bytes + valueBytes <= Self.bytesMax,
+            !member.transaction.compares.contains(where: { $0.test != nil && keys.contains($0.range.start) }),
+            keys.insert(key).inserted
         else { return false }
         bytes += valueBytes
         members.append(member)
@@ -45,7 +48,7 @@ struct MergeGroup {
 }
 
 extension Transaction {
-    /// Nil unless it changes one key, and compares no other.
+    /// Nil unless it changes one key, and only tests others.
     fileprivate var onlyChange: (key: [UInt8], valueBytes: Int)? {
         guard success.count == 1, !separatesRevisions else { return nil }
         let change: (key: [UInt8], valueBytes: Int)
@@ -54,7 +57,7 @@ extension Transaction {
         case .delete(let range, _) where range.onlyKey != nil: change = (range.start, 0)
         case .delete, .range: return nil
         }
-        return compares.allSatisfy { $0.range.onlyKey == change.key } ? change : nil
+        return compares.allSatisfy { $0.test != nil || $0.range.onlyKey == change.key } ? change : nil
     }
 }
 
