@@ -55,6 +55,7 @@ struct GarbageTests {
         var graph = OwnerGraph()
         let owner = MetaV1.ObjectMeta { $0.uid = "owner" }
         let dependent = MetaV1.ObjectMeta {
+            $0.name = "dependent"
             $0.uid = "dependent"
             $0.ownerReferences = [MetaV1.OwnerReference { $0.uid = "owner" }]
         }

@@ -43,7 +43,7 @@ struct OwnerGraph: Sendable {
     private var dependentsByKind: [OwnerKind: Set<String>] = [:]
     /// The owners of the object that was recorded last, by the uid of the first owner.
     private var recentOwners: BoundedCache<String, [MetaV1.OwnerReference]> = BoundedCache(bytesMax: 4 << 20)
-    private var uidsByType: [MessageType: Set<String>] = [:]
+    private var uidsByType: [MessageType: [ObjectKey: String]] = [:]
     /// Known objects that the current list of their type has not returned yet.
     private var unlisted: [MessageType: Set<String>] = [:]
     /// Counts the recorded versions.
@@ -149,21 +149,23 @@ struct OwnerGraph: Sendable {
         if let before, before.type === node.type, before.resourceVersion >= node.resourceVersion {
             return []
         }
-        if let before, before.type !== node.type {
-            // A custom kind that is now watched in another version.
-            remove(uid, of: before.type)
+        if let before, before.type !== node.type || before.key != node.key {
+            // A custom kind that is now watched in another version, or a copy with the same UID.
+            unindex(uid, before)
             unlisted[before.type]?.remove(uid)
         }
         if before == nil { deleted.remove(uid) }
         clock += 1
         node.recordedAt = clock
         nodes[uid] = node
-        uidsByType[node.type, default: []].insert(uid)
+        let namesake: String? = uidsByType[node.type, default: [:]].updateValue(uid, forKey: node.key)
         if before?.owners ?? [] != node.owners {
             for owner in before?.owners ?? [] { unlink(uid, from: owner) }
             for owner in node.owners { link(uid, to: owner) }
         }
-        return tasks(uid, before, node)
+        guard let namesake, namesake != uid else { return tasks(uid, before, node) }
+        // One transaction of etcd has deleted an object and created another one with its name.
+        return remove(namesake) + tasks(uid, before, node)
     }
 
     /// Returns equal references that another object has, if it was recorded recently.
@@ -207,12 +209,12 @@ struct OwnerGraph: Sendable {
     /// Removes the objects of a type that is no longer served. They may still exist.
     mutating func forget(_ type: MessageType) -> [Task] {
         unlisted[type] = nil
-        return (uidsByType[type] ?? []).flatMap { forget($0) }
+        return (uidsByType[type] ?? [:]).values.flatMap { forget($0) }
     }
 
     private mutating func forget(_ uid: String) -> [Task] {
         guard let node = nodes.removeValue(forKey: uid) else { return [] }
-        remove(uid, of: node.type)
+        unindex(uid, node)
         var tasks = dependents(of: uid).map(Task.examine)
         for owner in node.owners {
             unlink(uid, from: owner)
@@ -221,14 +223,15 @@ struct OwnerGraph: Sendable {
         return tasks
     }
 
-    private mutating func remove(_ uid: String, of type: MessageType) {
-        uidsByType[type]?.remove(uid)
+    private mutating func unindex(_ uid: String, _ node: Node) {
+        let type: MessageType = node.type
+        if uidsByType[type]?[node.key] == uid { uidsByType[type]?[node.key] = nil }
         // The key would keep the type of a deleted CustomResourceDefinition.
         if uidsByType[type]?.isEmpty == true { uidsByType[type] = nil }
     }
 
     /// Starts a list of a type. Its objects are added with `put`.
-    mutating func beginList(of type: MessageType) { unlisted[type] = uidsByType[type] ?? [] }
+    mutating func beginList(of type: MessageType) { unlisted[type] = Set((uidsByType[type] ?? [:]).values) }
 
     /// Ends a list of a type. Objects that it did not return are removed.
     mutating func endList(of type: MessageType) -> [Task] {
