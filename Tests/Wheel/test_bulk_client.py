@@ -228,6 +228,14 @@ class LostConnection(grpc.RpcError):
         return "Socket closed"
 
 
+class ResetStream(grpc.RpcError):
+    def code(self):
+        return grpc.StatusCode.INTERNAL
+
+    def details(self):
+        return "Received RST_STREAM with error code 2"
+
+
 @pytest.mark.parametrize("is_lost", [True, False], ids=["connection", "leader of an earlier server"])
 def test_outcomes_are_true_after_a_lost_result(client, monkeypatch, is_lost):
     versioned = config_map("c", key="new")
@@ -299,8 +307,8 @@ def test_the_shared_retry_cases(client, monkeypatch, words, attempts, expected):
     def handle(batch, send):
         if not batch:
             return bulk_pb2.BatchResult()
-        if (attempt := left.pop(0)) == "lost":
-            raise LostConnection()
+        if (attempt := left.pop(0)) in ("lost", "reset"):
+            raise LostConnection() if attempt == "lost" else ResetStream()
         return bulk_pb2.BatchResult(outcomes=[{
             "code": codes.get(attempt, 500), "effect": "EFFECT_DONE" if attempt == "ok" else "EFFECT_NOT_DONE",
             "cause": "CAUSE_" + causes.get(attempt, "OTHER"), "retry_after_seconds": int(attempt == "busy")}])

@@ -3,11 +3,13 @@ package bulk_test
 import (
 	"cmp"
 	"errors"
+	"io"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -64,6 +66,11 @@ func TestTheSharedRetryCases(t *testing.T) {
 			attempt := attempts[0]
 			if attempts = attempts[1:]; attempt == "lost" {
 				return nil, errors.New("lost")
+			}
+			if attempt == "reset" {
+				response := must(respond())
+				response.Body = io.NopCloser(iotest.ErrReader(errors.New("stream error: INTERNAL_ERROR")))
+				return response, nil
 			}
 			return respond(outcomeOf(attempt))
 		}

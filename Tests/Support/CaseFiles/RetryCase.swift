@@ -14,9 +14,11 @@ public struct RetryCase: Sendable {
         return try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter { !$0.hasPrefix("#") }.map {
             line in
             let columns = line.split(separator: "|").map { $0.split(separator: " ").map(String.init) }
+            // Only the tests of the Go and Python clients include the transport.
+            let attempts: [String] = columns[1].map { $0 == "reset" ? "lost" : $0 }
             return RetryCase(
                 operation: columns[0].last ?? "", isAtomic: columns[0].contains("atomic"),
-                isDryRun: columns[0].contains("dry-run"), attempts: columns[1], outcome: columns[2][0])
+                isDryRun: columns[0].contains("dry-run"), attempts: attempts, outcome: columns[2][0])
         }
     }
 }

@@ -32,6 +32,8 @@ _FIRST_CONTACT_SECONDS = 15
 #: gRPC's words for a wrong address or an untrusted certificate. It has no codes for them.
 _MISCONFIGURATION = re.compile("connect to remote host|connection refused|resolution failed|errors resolving|"
                                "(ssl|tls) handshake failed|certificate|verification", re.IGNORECASE)
+#: gRPC's words for a stream that the server or a proxy has reset. Its code is one that servers also send as a status.
+_RESET = re.compile("(Received )?RST_STREAM|Stream removed")
 
 
 class Backoff:
@@ -93,7 +95,7 @@ class Connection:
             return self._reopen()
         is_overloaded = status == grpc.StatusCode.RESOURCE_EXHAUSTED and any(
             name == "retry-after" for name, _ in error.trailing_metadata() or ())
-        if (status == grpc.StatusCode.UNAVAILABLE or is_overloaded) and self._wait(error, backoff):
+        if (_is_interrupted(error) or is_overloaded) and self._wait(error, backoff):
             return self._reopen()
         if status == grpc.StatusCode.UNIMPLEMENTED:
             advice = "; only Martlet's API server has the bulk service"
@@ -127,7 +129,11 @@ class Connection:
 
 def may_have_arrived(error: grpc.RpcError) -> bool:
     is_unsent = (error.details() or "").startswith("failed to connect to all addresses")
-    return error.code() == grpc.StatusCode.UNAVAILABLE and not is_unsent
+    return _is_interrupted(error) and not is_unsent
+
+
+def _is_interrupted(error: grpc.RpcError) -> bool:
+    return error.code() == grpc.StatusCode.UNAVAILABLE or _RESET.match(error.details() or "") is not None
 
 
 def _destination(cluster: Section) -> tuple[str, list[tuple[str, int | str]]]:
