@@ -21,7 +21,11 @@ enum BulkMessages {
                 operation.add(1, UInt64(id))
                 operation.addMessage(settings.applies ? 13 : 10) { action in
                     action.add(1, manifest.bytes)
-                    if settings.applies { action.add(2, true) } else { action.add(2, "\(settings.runID)/\(id)") }
+                    if settings.applies {
+                        action.add(2, settings.forcesConflicts)
+                    } else {
+                        action.add(2, "\(settings.runID)/\(id)")
+                    }
                 }
             }
         }

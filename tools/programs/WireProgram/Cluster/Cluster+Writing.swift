@@ -16,6 +16,8 @@ struct WriteSettings: Sendable {
     let isAtomic: Bool
     let isDryRun: Bool
     let fieldValidation: FieldValidation
+    /// Whether an apply takes over the fields of other managers.
+    var forcesConflicts: Bool = true
     /// Begins the request ID of each create, so that the bulk service recognizes a repetition.
     let runID: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
 }
@@ -144,7 +146,7 @@ extension Cluster {
         let path: String = resource.path(
             namespace: namespace(of: manifest, settings), name: settings.applies ? manifest.identity.name : nil)
         var query = "fieldManager=\(Self.userAgent)&fieldValidation=\(settings.fieldValidation.parameter)"
-        if settings.applies { query += "&force=true" }
+        if settings.applies, settings.forcesConflicts { query += "&force=true" }
         if settings.isDryRun { query += "&dryRun=All" }
         let mediaType: MediaType = manifest.isProtobuf ? .protobuf : .json
         var request = RESTRequest(method: settings.applies ? "PATCH" : "POST", target: "\(path)?\(query)")

@@ -23,8 +23,11 @@ struct Submit: AsyncParsableCommand {
     @OptionGroup var cluster: KubeconfigOptions
     @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace. (default: the context's)")
     var namespace: String?
-    @Flag(help: "Use server-side apply, which also changes existing objects.")
+    @Flag(help: "Use server-side apply, which also changes existing objects, and by default forces conflicts.")
     var apply = false
+    @Flag(
+        help: "With --apply, reject an object that would change another manager's field, such as autoscaled replicas.")
+    var noForceConflicts: Bool = false
     @Flag(help: "Create all objects, or none if one is rejected. Needs the bulk service.")
     var atomic = false
     @Flag(help: "Have the server check the objects, and store nothing.")
@@ -42,7 +45,7 @@ struct Submit: AsyncParsableCommand {
             let kubeconfig = try await cluster.loaded()
             let settings = WriteSettings(
                 namespace: namespace ?? kubeconfig.namespace ?? "default", applies: apply, isAtomic: atomic,
-                isDryRun: dryRun, fieldValidation: fieldValidation)
+                isDryRun: dryRun, fieldValidation: fieldValidation, forcesConflicts: !noForceConflicts)
             var submission = Submission(manifests, settings, isNamespaceNamed: namespace != nil)
             do {
                 try await Cluster.connect(to: kubeconfig) { try await submission.send(to: $0) }
