@@ -276,7 +276,7 @@ targets += group(
     "Sources/Server/Storage",
     [
         module("Etcd", uses: "GRPC Kubernetes PKI Transport Wire"),
-        module("EtcdStorage", uses: "Etcd Kubernetes Store StoreCore Timeouts Wire"),
+        module("EtcdStorage", uses: "DequeModule Etcd Kubernetes Store StoreCore Timeouts Wire"),
         module("Joining", uses: "Encodings PKI"),
         module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Transport"),
         module("Peers", uses: "DequeModule Joining NIOCore NIOPosix PKI Transport"),
@@ -294,8 +294,8 @@ targets += group(
         module(
             "Registry",
             uses: """
-                APIErrors Authentication Authorization Caching CEL Discovery Encodings Kubernetes Monitoring
-                PKI PodSecurity Store StoreCore Tables Threads Timeouts Validation Wire
+                APIErrors Authentication Authorization Caching CEL DequeModule Discovery Encodings Kubernetes
+                Monitoring PKI PodSecurity Store StoreCore Tables Threads Timeouts Validation Wire
                 """, onCallersExecutor),
         module("Webhooks", uses: "KubeClient Registry Timeouts Transport"),
     ])
@@ -312,7 +312,7 @@ targets += group(
         module(
             "API",
             uses: """
-                APIErrors Audit Authentication Authorization CEL Crashes DequeModule Discovery Encodings FlowControl
+                APIErrors Audit Authentication Authorization CEL Crashes Discovery Encodings FlowControl
                 Kubernetes Monitoring OpenAPI Registry SPDY StoreCore Tables Threads Timeouts Validation WebSockets Wire
                 """, onCallersExecutor),
         module(

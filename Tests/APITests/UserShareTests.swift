@@ -15,7 +15,7 @@ struct UserShareTests {
         arguments: Seeds.each(0..<5))
     func threads(seed: UInt64) {
         var random = SeededRandom(seed: seed)
-        var turns = ThreadTurns<Int>(
+        var turns = UserTurns<Int>(
             UserLedger.Limits(userMax: 3, tenantMax: 3, scarceFrom: 4, guaranteed: 1, totalMax: 6))
         var running: [UserAccount] = []
         var waiting: [String: [Int]] = [:]

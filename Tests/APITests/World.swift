@@ -36,6 +36,7 @@ final class World: Sendable {
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
         var options = options
         options.merge = Registry.merged
+        options.passes = Registry.isOpenContainer
         store = try Store.open(directory: directory.path, options: options)
         self.services = services
         self.time = time

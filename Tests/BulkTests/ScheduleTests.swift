@@ -1,4 +1,5 @@
 import CaseFiles
+import Registry
 import Testing
 @testable import Bulk
 
@@ -20,11 +21,34 @@ struct RunningOperationsTests {
         let limit = OperationLimit()
         let sum = await withTaskGroup(of: Int.self) { group in
             for number in 1...2_000 {
-                group.addTask { withExtendedLifetime(await limit.turn(bytes: 100_000)) { number } }
+                group.addTask {
+                    withExtendedLifetime(await limit.turn(bytes: 100_000, for: "user-\(number % 3)")) { number }
+                }
             }
             return await group.reduce(0, +)
         }
         #expect(sum == 2_001_000)
+    }
+
+    @Test("do not queue behind the backlog of another user")
+    func turns() async {
+        let limit = OperationLimit()
+        let bytes: Int = RunningOperations().bytesMax
+        let first = await limit.turn(bytes: bytes, for: "ann")
+        let order: [String] = await withTaskGroup(of: (String, any RequestSlot).self) { group in
+            for (index, user) in ["ann", "ann", "ann", "bob"].enumerated() {
+                group.addTask { (user, await limit.turn(bytes: bytes, for: user)) }
+                while limit.waiterCount <= index { await Task.yield() }
+            }
+            first.release()
+            var order: [String] = []
+            for await (user, slot) in group {
+                order.append(user)
+                slot.release()
+            }
+            return order
+        }
+        #expect(order == ["ann", "bob", "ann", "ann"])
     }
 }
 

@@ -41,6 +41,7 @@ package struct DoctorReport: Sendable {
             (check: "network", finding: $0)
         }
         findings += cluster.nodes.volumeFindings.map { (check: "volumes", finding: $0) }
+        findings += cluster.leftoverFindings.map { (check: "objects", finding: $0) }
         self.findings = findings + cluster.unreadableFindings.merged.map { (check: "objects", finding: $0) }
         largestResources = cluster.largestResources
     }

@@ -55,7 +55,8 @@ extension BulkService {
         send: @escaping @Sendable (BatchResult) async throws(GRPCStatus) -> Void
     ) -> BatchRunner {
         BatchRunner(
-            server: server, isAnonymous: account.isAnonymous, sendsParts: sendsParts, running: running, read: read,
+            server: server, isAnonymous: account.isAnonymous, sendsParts: sendsParts, running: running,
+            threads: account.makeExecutor(), read: read,
             send: send)
     }
 
@@ -92,7 +93,8 @@ extension BatchRunner {
     func result(
         _ events: AsyncStream<Event>, _ inbox: AsyncStream<Event>.Continuation
     ) async -> Result<Void, GRPCStatus> {
-        await withDiscardingTaskGroup(returning: Result<Void, GRPCStatus>.self) { tasks in
+        defer { extendLifetime(threads) }
+        return await withDiscardingTaskGroup(returning: Result<Void, GRPCStatus>.self) { tasks in
             do throws(GRPCStatus) { return .success(try await run(events, inbox, &tasks)) } catch {
                 return .failure(error)
             }

@@ -26,9 +26,6 @@ public struct BulkService: Sendable {
     let server: APIServer
     private let head: Head
     let running = OperationLimit()
-    /// The open calls.
-    private let calls: UserPool = UserPool(
-        UserLedger.Limits(userMax: 128, tenantMax: 160, scarceFrom: 128, guaranteed: 4))
 
     public init(server: APIServer, head: @escaping Head) {
         self.server = server
@@ -48,18 +45,13 @@ public struct BulkService: Sendable {
             ])
     }
 
-    /// Returns a method whose calls are authenticated and counted before anything is read.
+    /// Returns a method whose calls are authenticated before anything is read.
     private func method(
         initialMetadata: HTTPHeaders = [:],
         _ run: @escaping @Sendable (GRPCCall, CallAccount) async throws(GRPCStatus) -> Void
     ) -> GRPCMethod {
         GRPCMethod(initialMetadata: initialMetadata, isCounted: false) { call throws(GRPCStatus) in
-            let account: CallAccount = try await authenticate(call)
-            guard let share = calls.take(1, for: account.user) else {
-                throw GRPCStatus(.resourceExhausted, "this user has too many open calls: close some, and call again")
-            }
-            defer { extendLifetime(share) }
-            try await run(call, account)
+            try await run(call, authenticate(call))
         }
     }
 

@@ -6,8 +6,11 @@ public import Kubernetes
 public struct EscalationCheck: Sendable {
     private let authorizer: Authorizer
     private let policy: RBACPolicy
+    private let bindable: RBACPolicy
 
-    public init(authorizer: Authorizer, policy: RBACPolicy) {
+    /// - Parameter bindable: Has the roles that bindings refer to, if they are newer than the user's rights in `policy`.
+    public init(authorizer: Authorizer, policy: RBACPolicy, bindable: RBACPolicy? = nil) {
+        self.bindable = bindable ?? policy
         self.authorizer = authorizer
         self.policy = policy
     }
@@ -78,7 +81,7 @@ public struct EscalationCheck: Sendable {
         let key = RBACPolicy.RoleKey(
             namespace: reference.kind == "Role" ? namespace : "", name: reference.name)
         guard !may("bind", key, in: namespace, user) else { return }
-        guard let role = policy.roles[key] else { throw key.notFound }
+        guard let role = bindable.roles[key] else { throw key.notFound }
         try confirm(role.rules, in: namespace, user, resource, name)
     }
 

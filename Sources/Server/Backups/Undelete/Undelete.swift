@@ -135,7 +135,7 @@ package struct Undelete {
             // After a temporary failure the owner waits too, or its controller would replace this object.
             if code >= 500 || code == 429 { fail(batch.family, "it comes back together with \(keys[index].text)") }
         case .rejected(nil, let code, let message):
-            // The last is etcd's --max-txn-ops.
+            // The last is etcd's --max-txn-ops, at a server before 0.4.0.
             let isTooLarge = code == 413 || code == 504 || message.contains("too many operations")
             guard isTooLarge, count > 1 else { return fail(batch.family, message) }
             for key in batch.family { batchLimits[key] = count / 2 }

@@ -39,6 +39,7 @@ struct EtcdBackend: Sendable {
             }
         }
         (following.eventTTL, following.nodePorts, following.merge) = (eventTTL, nodePorts.ports, options.merge)
+        following.passes = options.passes
         following.report = { logger.notice("\($0)") }
         following.onAbandon = { Restart.now(because: $0) }
         let follower = EtcdFollower(

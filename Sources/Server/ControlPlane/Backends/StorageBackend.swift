@@ -85,6 +85,7 @@ extension Settings {
                 "history was compacted early to save disk space (\(count) so far): \(remedy)")
         }
         options.merge = Registry.merged
+        options.passes = Registry.isOpenContainer
         options.encryption = settings.encryption?.encryption
         options.onWritability = { Logger(label: "store").warning("\($0.text)") }
         return options

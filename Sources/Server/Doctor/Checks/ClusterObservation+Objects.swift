@@ -1,4 +1,21 @@
 extension ClusterObservation {
+    /// Empty if every object's namespace exists.
+    var leftoverFindings: [Finding] {
+        switch leftovers {
+        case nil, .counted(0, _)?: return []
+        case .unsupported?:
+            return [Finding(.note, "objects without a namespace are not checked: the server is older than 0.4.0")]
+        case .failed?: return [Finding(.unknown, "objects without a namespace are not checked: the request has failed")]
+        case .counted(let count, let names)?:
+            let list: String = names.joined(separator: ", ") + (names.count < count ? ", ..." : "")
+            return [
+                Finding(
+                    .problem, "the namespace of \(count) object\(count == 1 ? "" : "s") does not exist: \(list)",
+                    remedy: "Create each namespace and delete it again. Otherwise its next owner inherits the objects.")
+            ]
+        }
+    }
+
     /// Empty if all objects can be read.
     var unreadableFindings: [Finding] {
         measured.compactMap { member, metrics in

@@ -8,6 +8,16 @@ struct ClusterObservation: Sendable {
     /// that could not be listed.
     var webhookConfigurations: [String: [String: String]] = [:]
     var nodes: NodeSurvey = NodeSurvey()
+    /// Nil if the server cannot be reached or denies access, which other findings say.
+    var leftovers: Leftovers?
+
+    /// The objects whose namespace does not exist.
+    enum Leftovers: Sendable {
+        case counted(Int64, firstNames: [String])
+        /// The server has an earlier version.
+        case unsupported
+        case failed
+    }
 
     /// The members whose metrics were read.
     var measured: [(name: String, metrics: MetricsPage)] {

@@ -38,6 +38,7 @@ package struct ClusterSurvey: Sendable {
             cluster.webhookConfigurations = await webhookConfigurations(client)
         }
         if entry.metrics != nil { cluster.nodes = await NodeSurvey(client) }
+        if entry.status != nil || entry.metrics != nil { cluster.leftovers = await client.leftovers() }
         await client.http.shutdown()
         return DoctorReport(cluster)
     }

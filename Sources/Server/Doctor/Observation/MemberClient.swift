@@ -44,6 +44,19 @@ struct MemberClient: Sendable {
         }
     }
 
+    func leftovers() async -> ClusterObservation.Leftovers? {
+        let found: Value
+        do throws(Failure) { found = try await json("\(Self.statusPath)?view=leftovers") } catch {
+            if case .forbidden = error { return nil }
+            if case .notFound = error { return .unsupported }
+            return .failed
+        }
+        guard case .int(let count) = found.field("leftoverCount") else { return .unsupported }
+        var names: [String] = []
+        for case .string(let name) in found.items("leftovers") { names.append(name) }
+        return .counted(count, firstNames: names)
+    }
+
     private func failedChecks() async throws(Failure) -> [String: String] {
         let (status, body) = try await get("/readyz", accepting: [200, 500])
         var checks: [String: String] = [:]

@@ -19,7 +19,11 @@ extension Registry {
         guard !name.isEmpty else { throw .badRequest("Name parameter required.") }
         try setNamespace(of: &sent, operation)
         var pods = operation
-        if operation.subresource == nil { pods.aimAtBindingOfPod() }
+        if operation.subresource == nil {
+            pods.aimAtBindingOfPod()
+            // That is not the resource that was authorized.
+            pods.authorizedAt = nil
+        }
         pods.name = name
         pods.wantsJSON = false
         let now = Timestamp(seconds: environment.now().seconds)

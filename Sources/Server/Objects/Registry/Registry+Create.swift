@@ -9,9 +9,7 @@ extension Registry {
     func create(_ sent: consuming Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
         var proposal: Proposal = consume sent
         if operation.definition?.custom?.isBeingDeleted.isSet == true {
-            throw .forbidden(
-                operation.qualified, proposal.object.metadata.name,
-                because: "create not allowed while custom resource definition is terminating")
+            throw .definitionTerminating(operation.qualified, proposal.object.metadata.name)
         }
         try setNamespace(of: &proposal.object, operation)
         if case .undeleted = operation.body { proposal = try undeletion(of: proposal.object, operation) }

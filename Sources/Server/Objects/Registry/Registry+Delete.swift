@@ -12,6 +12,7 @@ extension Registry {
             guard let stored = try find(operation, name: name) else {
                 throw .notFound(operation.qualified, name)
             }
+            if operation.isAuthorized(before: stored.revision) { try await authorizeAgain(operation) }
             if let removed = try await removeUnreadable(stored, operation) { return removed }
             let tree = try await requestedForm(of: stored, operation)
             try checkPreconditions(tree, operation)

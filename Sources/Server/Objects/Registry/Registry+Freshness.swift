@@ -14,6 +14,11 @@ extension Registry {
     /// discarded, and the operation is repeated on the newest state.
     func executeOnNewest(_ action: Action, _ operation: Operation) async throws(APIError) -> Outcome {
         if operation.verb == .watch, operation.channel != .component, cutOffProblem != nil { throw .cutOff }
+        if case .batch(let batch) = storage, let name = operation.name {
+            return try await batch.relying(on: key(operation, name: name)) { () async throws(APIError) in
+                try await executeWithinBudget(action, operation)
+            }
+        }
         guard storage.mayBeBehind else { return try await executeWithinBudget(action, operation) }
         guard isContent(operation) else {
             try await confirmNewest()

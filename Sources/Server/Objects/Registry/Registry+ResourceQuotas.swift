@@ -104,7 +104,7 @@ extension Registry {
 
     /// The resources that a claim's devices stand for; nil if they are left to the quota's controller. An object that
     /// cannot be read counts as absent, like a quota.
-    private func deviceResources(of object: Message, isNew: Bool, _ operation: Operation) -> DeviceResources? {
+    func deviceResources(of object: Message, isNew: Bool, _ operation: Operation) -> DeviceResources? {
         guard let claim = ResourceV1.ResourceClaim(object) else { return nil }
         // What the claim counted beside its pod is not known when the pod has gone.
         guard claim.podOfResources == nil || isNew else { return nil }

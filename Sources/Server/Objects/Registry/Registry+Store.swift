@@ -1,12 +1,17 @@
 import APIErrors
 import Kubernetes
+import Store
 import StoreCore
 import Wire
 
 extension Registry {
     /// Stores a complete object. Writes nothing if the object is unchanged. Deletes the object if this update removes
     /// its last finalizer.
-    func store(_ proposal: Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
+    ///
+    /// - Parameter namespace: The one that admission has seen for a new object.
+    func store(_ proposal: Proposal, in namespace: Container?, _ operation: Operation) async throws(APIError)
+        -> EncodedObject
+    {
         var object: Message = proposal.object
         let current: CurrentObject? = proposal.current
         try Budget.chargeRequest()
@@ -15,27 +20,42 @@ extension Registry {
             throw .failure("resourceVersion should not be set on objects to be created")
         }
         rehearsal?.check(object)
-        guard let kind = operation.definition?.custom else { return try await commit(object, over: current, operation) }
+        guard let kind = operation.definition?.custom else {
+            return try await commit(object, over: current, in: namespace, operation)
+        }
         if case .apply(mayHaveNulls: true) = proposal.origin { try object.removeUnknownFields() }
-        return try await store(object, of: kind, over: current, operation)
+        return try await store(object, of: kind, over: current, in: namespace, operation)
     }
 
     /// Stores an object that has its stored type.
     func commit(
-        _ object: Message, over current: CurrentObject?, lacksDefaults: Bool = false, _ operation: Operation
+        _ object: Message, over current: CurrentObject?, in namespace: Container?, lacksDefaults: Bool = false,
+        _ operation: Operation
     ) async throws(APIError) -> EncodedObject {
         let name = object.metadata.name
         try Budget.chargeRequest()
         if current == nil, operation.write.isDryRun { try checkIsFree(name, operation) }
+        if current == nil, case .batch(let batch) = storage, hub.store.isCopy,
+            batch.hasDeletedStored(key(operation, name: name))
+        {
+            throw .badRequest(
+                "on etcd, an atomic batch cannot delete \(operation.qualified) \(name.quoted) and create it again, "
+                    + "because watches would miss the deletion: use two batches, or another name")
+        }
         let hooks = object.type.hooks
         var overtaken: APIError { APIError.conflict(operation.qualified, name).triggered(by: .concurrentWrite) }
-        for _ in 0...Self.retriesMax {
+        var containers: [Container] = []
+        if current == nil { containers = try await self.containers(ofNew: name, admittedTo: namespace, operation) }
+        var retriesLeft: Int = Self.retriesMax
+        var deadline: ContinuousClock.Instant?
+        while retriesLeft >= 0 {
             var given = object
             let reservation = try hooks?.reserve(for: &given, replacing: current?.tree, operation, self)
             defer { if let reservation { storage.whenSettled(reservation.release) } }
             let result: StoreResult
             do throws(StoreError) {
-                result = try await store(given, over: current, claiming: reservation, lacksDefaults, operation)
+                result = try await store(
+                    given, over: current, in: containers, claiming: reservation, lacksDefaults, operation)
             } catch {
                 guard case .conflict = error else { throw APIError(store: error) }
                 guard let current else { throw try alreadyExists(operation, name) }
@@ -51,8 +71,15 @@ extension Registry {
                     problem.reason == .tooDeep
                     ? "it or its managed fields have more than \(InputLimits.depthMax) levels of nesting" : "\(problem)"
                 throw .badRequest("the object could not be read again, so it was not stored: \(why)")
-            case .isTaken: try await confirmNewest()
+            case .isOvertaken: try await confirmNewest()
             }
+            let tried: [Revision] = containers.map(\.revision)
+            if current == nil { containers = try await self.containers(ofNew: name, admittedTo: namespace, operation) }
+            // A leader of an earlier version refuses the write after any change of a container.
+            let end: ContinuousClock.Instant = deadline ?? ContinuousClock.now + Self.changeDurationMax
+            deadline = end
+            if tried == containers.map(\.revision) || ContinuousClock.now > end { retriesLeft -= 1 }
+            Budget.refill()
         }
         throw overtaken
     }
@@ -86,14 +113,14 @@ extension Registry {
 
     private enum StoreResult {
         case stored(EncodedObject)
-        /// Another member has allocated one of the object's values.
-        case isTaken
+        case isOvertaken
         case exceedsQuota(String)
         case unreadable(ProtobufError)
     }
 
     private func store(
-        _ new: Message, over current: CurrentObject?, claiming reservation: Reservation?, _ lacksDefaults: Bool,
+        _ new: Message, over current: CurrentObject?, in containers: [Container], claiming reservation: Reservation?,
+        _ lacksDefaults: Bool,
         _ operation: Operation
     ) async throws(StoreError) -> StoreResult {
         let key = key(operation, name: new.metadata.name)
@@ -121,7 +148,8 @@ extension Registry {
             guard current == nil, !new.metadata.resourceVersion.isEmpty else { return .stored(object) }
             return .stored(EncodedObject(type: new.type, bytes: ObjectCodec.bytes(new), revision: .none))
         }
-        let companions = try companions(of: new, replacing: current?.tree, reservation, operation)
+        var companions = try companions(of: new, replacing: current?.tree, reservation, operation)
+        companions.containers = containers
         if operation.wantsJSON { object.json = SharedJSON() }
         let isApply: Bool = operation.write.patch == .apply
         let result: ObjectStorage.WriteResult
@@ -142,7 +170,7 @@ extension Registry {
         }
         switch result {
         case .written(let revision): object.revision = revision
-        case .isTaken: return .isTaken
+        case .isOvertaken: return .isOvertaken
         case .exceedsQuota(let why): return .exceedsQuota(why)
         }
         return .stored(object)

@@ -12,7 +12,7 @@ extension Registry {
     /// The time limit for retries after conflicts.
     ///
     /// - Source: kube-apiserver limits requests that change objects to 34 seconds.
-    private static let changeDurationMax = Duration.seconds(34)
+    static let changeDurationMax = Duration.seconds(34)
 
     /// Reads an object, calls `propose` for the new content, and writes it.
     ///
@@ -22,15 +22,20 @@ extension Registry {
         _ propose: @Sendable (Message) async throws(APIError) -> Proposal
     ) async throws(APIError) -> EncodedObject {
         let deadline = ContinuousClock.now + Self.changeDurationMax
+        // The wait for its turn at a webhook can take all of a bulk operation's time.
+        var assuredRetries: Int = operation.takesTurns ? Self.retriesMax : 0
         while true {
             guard let stored = try find(operation, name: name) else { throw .notFound(operation.qualified, name) }
+            if operation.isAuthorized(before: stored.revision) { try await authorizeAgain(operation) }
             let current = CurrentObject(stored: stored, tree: try await requestedForm(of: stored, operation))
             try checkFieldsAreKnown(in: current)
             var proposal = try await propose(current.tree)
             proposal.current = current
             try checkIdentity(proposal.object, current.tree, operation)
             do throws(APIError) { return try await write(proposal, operation) } catch {
-                guard retries, error.trigger == .concurrentWrite, ContinuousClock.now < deadline else { throw error }
+                guard retries, error.trigger == .concurrentWrite, assuredRetries > 0 || ContinuousClock.now < deadline
+                else { throw error }
+                assuredRetries -= 1
                 Budget.refill()
                 try await confirmNewest()
             }
@@ -42,8 +47,9 @@ extension Registry {
     ///
     /// - Throws: 409 if the current object has changed, or if the object to create exists.
     func write(_ proposal: Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
-        if case .binding = proposal.origin { return try await store(proposal, operation) }
+        if case .binding = proposal.origin { return try await store(proposal, in: nil, operation) }
         let isSentWithoutLabels = proposal.current == nil && proposal.object.metadata.tree["labels"] == nil
+        let namespace: Container? = try proposal.current == nil ? openNamespace(of: operation) : nil
         let admitted: Proposal = try await admitted(proposal, operation)
         let isNameGenerated = admitted.current == nil && admitted.object.needsName
         for attempt in 0..<Self.generatedNamesMax {
@@ -56,7 +62,7 @@ extension Registry {
             }
             try complete(&named, operation, isSentWithoutLabels)
             try await Admission.validate(admissionRequest(named, operation))
-            do throws(APIError) { return try await store(named, operation) } catch {
+            do throws(APIError) { return try await store(named, in: namespace, operation) } catch {
                 guard error.reason == .alreadyExists else { throw error }
                 let name: String = named.object.metadata.name
                 if named.nameSeed != nil, let uid = named.uid, let found = try created(uid, among: [name], operation) {

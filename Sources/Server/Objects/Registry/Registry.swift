@@ -250,13 +250,16 @@ public final class Registry: Sendable {
     func header(_ type: MessageType, namespace: String?, name: String) throws(APIError) -> ObjectHeader? {
         guard let resource = type.resource else { return nil }
         rehearsal?.read(type)
-        let key = layout.key(type, resource, namespace: namespace, name: name)
+        return try header(type, at: layout.key(type, resource, namespace: namespace, name: name))?.value
+    }
+
+    func header(_ type: MessageType, at key: [UInt8]) throws(APIError) -> (value: ObjectHeader, revision: Revision)? {
         let entry: ObjectStorage.Entry?
         do throws(StoreError) {
             if case .store(let store) = storage, let known = summaries.headers.last(at: key),
                 try store.uncheckedHead(of: key)?.revision == known.revision
             {
-                return known.value
+                return known
             }
             entry = try storage.get(key)
         } catch { throw APIError(store: error) }
@@ -270,7 +273,7 @@ public final class Registry: Sendable {
         if entry.isStored, entry.valueBytes >= Summaries.largeBytesMin {
             summaries.headers.insert(header, at: key, entry.revision, bytes: key.count + 192)
         }
-        return header
+        return (header, entry.revision)
     }
 
     /// Waits before a lookup is repeated for an object that another component is about to create.

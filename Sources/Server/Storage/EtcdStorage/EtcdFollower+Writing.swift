@@ -3,11 +3,16 @@ import Store
 public import StoreCore
 
 extension EtcdFollower {
-    /// Of a transaction that others are in the way of. All services with node ports write the same value, and each
-    /// failed attempt of one is the success of another: this many can be created at once.
+    /// Of a transaction whose quota, node ports or namespace others keep changing.
     private static let attemptsMax = 500
 
     public func execute(_ write: Transaction) async throws(StoreError) -> (revision: Revision, succeeded: Bool) {
+        try await queues.holding(layout.sharedKeys(of: write)) { () async throws(StoreError) in
+            try await executeInTurn(write)
+        }
+    }
+
+    private func executeInTurn(_ write: Transaction) async throws(StoreError) -> (revision: Revision, succeeded: Bool) {
         var conflicts = 0
         var connection = 0
         var next = await reply { .write($0) }
@@ -21,7 +26,7 @@ extension EtcdFollower {
                 next = await reply { .written($0, attempt, result) }
             case .finished(let outcome):
                 if outcome.succeeded, write.separatesRevisions { await passBatch(on: connection) }
-                // If the object is as expected, somebody has changed a quota or a port at the same time.
+                // If the object is as expected, somebody has changed a quota, a port or a tested key at the same time.
                 guard !outcome.succeeded, try holds(write.compares) else {
                     return (Revision(outcome.revision), outcome.succeeded)
                 }
@@ -42,7 +47,9 @@ extension EtcdFollower {
 
     private func translation(of write: Transaction) throws(StoreError) -> EtcdWrite {
         do throws(StoreError) {
-            return try EtcdWrite(write, copy, objects, layout, merge: settings.merge, makeObject: settings.makeObject)
+            return try EtcdWrite(
+                write, copy, objects, layout, merge: settings.merge, passes: settings.passes,
+                makeObject: settings.makeObject)
         } catch {
             if error == .unsupported { settings.report("a write has no form in etcd: \(write.keys)") }
             throw error
@@ -63,7 +70,7 @@ extension EtcdFollower {
     }
 
     private func holds(_ compares: [Compare]) throws(StoreError) -> Bool {
-        for compare in compares {
+        for compare in compares where compare.test == nil {
             guard let key = compare.range.onlyKey, compare.relation == .equal,
                 case .modRevision(let revision) = compare.subject
             else { continue }

@@ -22,6 +22,8 @@ public final class EtcdFollower: UpstreamStore {
         public var nodePorts = CoreV1.ServicePort.standardNodePorts
         /// As in `StoreOptions`.
         public var merge: @Sendable (_ value: [UInt8], _ changes: [[UInt8]]) -> Merge.Result = { _, _ in .unchanged }
+        /// As in `StoreOptions`.
+        public var passes: @Sendable (_ value: [UInt8], _ test: [UInt8]) -> Bool = { _, _ in false }
         /// Returns the metadata of a new object.
         public var makeObject: @Sendable (_ name: String) -> MetaV1.ObjectMeta
         /// Receives what an operator should know, in one sentence.
@@ -54,6 +56,7 @@ public final class EtcdFollower: UpstreamStore {
     let settings: Settings
     let layout: EtcdWrite.Layout
     let leases: EventLeases
+    let queues: SharedKeyQueues = SharedKeyQueues()
     let state: Mutex<State>
     /// Has at most one element, since each step ends before the next one is requested.
     private let steps = AsyncStream.makeStream(of: FollowerCore.Step.self)

@@ -15,7 +15,7 @@ struct EtcdWrite {
     private(set) var transaction = EtcdTransaction()
     /// Events end with a lease.
     private(set) var hasEvent = false
-    /// Whether a claim or a merge is refused, as this store knows.
+    /// Whether a test, a claim or a merge is refused, as this store knows.
     private(set) var isRefused = false
 
     /// The last change of each key, in the order of the first one: etcd has one revision for all.
@@ -45,15 +45,30 @@ struct EtcdWrite {
             addresses = Array("/registry/\(cluster)/networking.k8s.io/ipaddresses/".utf8)
             ports = Array("/etcd/".utf8) + NodePorts.key
         }
+
+        /// Returns the keys that a transaction shares with the writes of other objects.
+        func sharedKeys(of write: Transaction) -> Set<[UInt8]> {
+            let portClaims: [UInt8] = claims + Array("port-".utf8)
+            let changesPorts: Bool = write.success.contains { operation in
+                switch operation {
+                case .put(let key, _, _): key.starts(with: portClaims)
+                case .delete(let range, _): range.start.starts(with: portClaims)
+                case .range: false
+                }
+            }
+            return Set(write.merges.map(\.key) + (changesPorts ? [ports] : []))
+        }
     }
 
     /// - Parameters:
     ///   - merge: As in `StoreOptions`.
+    ///   - passes: As in `StoreOptions`.
     ///   - makeObject: Returns the metadata of a new object.
     /// - Throws: ``StoreError/unsupported`` for an object whose kind Kubernetes does not know.
     init(
         _ write: Transaction, _ copy: Store, _ objects: EtcdObjects, _ layout: Layout,
-        merge: ([UInt8], [[UInt8]]) -> Merge.Result, makeObject: @escaping (_ name: String) -> MetaV1.ObjectMeta
+        merge: ([UInt8], [[UInt8]]) -> Merge.Result, passes: ([UInt8], [UInt8]) -> Bool,
+        makeObject: @escaping (_ name: String) -> MetaV1.ObjectMeta
     ) throws(StoreError) {
         (self.copy, self.objects, self.layout, self.makeObject) = (copy, objects, layout, makeObject)
         for compare in write.compares {
@@ -61,7 +76,16 @@ struct EtcdWrite {
             guard compare.relation == .equal, case .modRevision(let revision) = compare.subject else {
                 throw .unsupported
             }
-            try expect(key, at: revision)
+            guard let test = compare.test, try copy.uncheckedHead(of: key)?.revision != revision else {
+                try expect(key, at: revision)
+                continue
+            }
+            // etcd has no tests, so it compares the newest version that has passed here.
+            guard let found = try copy.get(key), passes(found.value, test) else {
+                isRefused = true
+                return
+            }
+            try expect(key, at: found.modRevision)
         }
         var claimed: [String] = []
         var released: [String] = []
@@ -71,7 +95,13 @@ struct EtcdWrite {
             case .put(let key, let value, _): change(key, to: value)
             case .delete(let range, _):
                 guard let key = range.onlyKey else { throw .unsupported }
-                if key.starts(with: layout.claims) { released.append(name(ofClaim: key)) } else { change(key, to: nil) }
+                if !key.starts(with: layout.claims) {
+                    change(key, to: nil)
+                } else if let own = claimed.firstIndex(of: name(ofClaim: key)) {
+                    claimed.remove(at: own)
+                } else {
+                    released.append(name(ofClaim: key))
+                }
             case .range: throw .unsupported
             }
         }

@@ -13,6 +13,9 @@ package struct CallAccount: Sendable {
     package var user: UserAccount { UserAccount(caller) }
     package var isAnonymous: Bool { caller.name == UserInfo.Name.anonymous }
 
+    /// Returns the user's share of the threads, which must outlive its tasks.
+    package func makeExecutor() -> (any TaskExecutor)? { server.longRequests.executor(for: caller) }
+
     /// Waits until the user may send another message. Flow control stops the client meanwhile.
     package func wait(toReceive bytes: Int) async throws(APIError) -> UserPool.Share {
         try await wait(toTake: bytes, from: server.uploadMemory)

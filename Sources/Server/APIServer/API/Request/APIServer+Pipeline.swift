@@ -3,6 +3,7 @@ import Authentication
 import Authorization
 import Crashes
 import Registry
+import StoreCore
 import Threads
 
 /// What an authorized request asks for.
@@ -28,10 +29,12 @@ extension APIServer {
             request.caller = try await impersonate(request)  // 403
             try await admit(&request)  // 429
             let answer: Answer = try await traced(as: request.activity) { () async throws(APIError) -> Answer in
+                let authorizedAt: Revision? = request.mayOutliveRights ? registry.storage.revision : nil
                 try await authorize(request)  // 403
                 switch try await decode(&request) {  // 4xx
                 case .other(let respond): return try await respond(&request)
                 case .operation(var operation, let handler, let encode):
+                    operation.authorizedAt = authorizedAt
                     let record: AuditRecord? = request.attach(to: &operation)
                     let fault: InjectedFaults.Effect? = try faults?.inject(into: &operation, of: request)  // 429, 5xx
                     return try await onSuitableThread(operation, isCrowded: request.isCrowded) {

@@ -42,6 +42,7 @@ extension APIServer {
         switch endpoint {
         case .operators:
             if let response = try await undeleteResponse(to: request, context) { return response }
+            if let response = try await leftoversResponse(context) { return response }
             let response = try await operatorPaths?.respond(verb: target.verb, path: target.path, query: query)
             return response ?? NonResourceEndpoints.notFound
         case .remote(let api):

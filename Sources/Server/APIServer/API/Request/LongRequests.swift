@@ -33,6 +33,13 @@ public struct LongRequests: Sendable {
     /// From this number of writes on one connection, they use these threads too. client-go opens only one connection.
     static let concurrentWritesMin: Int = 4
 
+    /// Returns the user's share of the threads; nil if there are none. It must outlive its tasks.
+    func executor(for user: UserInfo) -> ThreadShares.Executor? {
+        shares.map {
+            ThreadShares.Executor(UserAccount(user).isExempt ? $0.ofAdministrators : $0.common, user: user.name)
+        }
+    }
+
     /// Executes `work` on the threads for long requests, and returns to the caller's thread.
     ///
     /// - Parameter slot: Paused, like the thread, while `work` waits for another service.
@@ -40,9 +47,7 @@ public struct LongRequests: Sendable {
         for user: UserInfo, holding slot: (any RequestSlot)? = nil,
         _ work: @escaping @Sendable () async throws(Failure) -> Success
     ) async throws(Failure) -> Success {
-        let threads: ThreadShares.Executor? = shares.map {
-            ThreadShares.Executor(UserAccount(user).isExempt ? $0.ofAdministrators : $0.common, user: user.name)
-        }
+        let threads: ThreadShares.Executor? = executor(for: user)
         defer { extendLifetime(threads) }
         let held: @Sendable () async -> Result<Success, Failure> = {
             await HeldResources.holding(seats: slot, threads: threads) {

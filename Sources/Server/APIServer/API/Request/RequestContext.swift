@@ -58,6 +58,9 @@ struct RequestContext: Sendable {
 
     var slot: (any RequestSlot)? { place?.slot }
 
+    /// Whether it is a client's change, whose permission may end with its namespace.
+    var mayOutliveRights: Bool { sender != nil && target.namespace != nil && method != "GET" }
+
     /// Nil for a component, which has an activity of its own. Has no user during authentication.
     var activity: RequestActivity? {
         guard sender != nil else { return nil }

@@ -111,6 +111,6 @@ extension GRPCStatus {
             default: .internalError
             }
         self.init(code, error.message)
-        asksForRetry = error.trigger == .flowControl
+        asksForRetry = error.code == 429
     }
 }

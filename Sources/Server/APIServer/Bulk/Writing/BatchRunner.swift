@@ -23,6 +23,8 @@ struct BatchRunner: Sendable {
     let sendsParts: Bool
     /// Shared by all streams.
     let running: OperationLimit
+    /// For the operations. On the global executor, other users and the controllers would queue behind them.
+    let threads: (any TaskExecutor)?
     /// Asks for another batch. Called once for each ``Event/received(_:)`` or ``Event/ended``.
     let read: @Sendable () -> Void
     let send: @Sendable (BatchResult) async throws(GRPCStatus) -> Void
@@ -71,7 +73,7 @@ struct BatchRunner: Sendable {
                         actions += schedule.finish(position)
                         continue
                     }
-                    tasks.addTask { await execute(job, position, inbox) }
+                    tasks.addTask(executorPreference: threads) { await execute(job, position, inbox) }
                 case .answer(let number):
                     await sendResult(of: number, isLast: true)
                     batches[number] = nil
@@ -154,7 +156,7 @@ struct BatchRunner: Sendable {
         }
         var first: ObjectRequest = operations[0].request
         let bytes: Int = operations.reduce(0) { $0 + $1.request.body.count }
-        first.turn = { [running] in await running.turn(bytes: bytes) }
+        first.turn = { [running] in await running.turn(bytes: bytes, for: settings.account.user.user) }
         first.waitsForMemory = sendsParts
         guard settings.isAtomic else {
             let finished: OpenBatch.Finished = shown(await server.respond(to: first), of: operations[0])

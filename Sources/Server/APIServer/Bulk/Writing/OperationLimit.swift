@@ -32,14 +32,18 @@ struct RunningOperations {
     }
 }
 
-/// Makes operations wait, in their order, while ``RunningOperations`` are at a limit.
+/// Makes operations wait while ``RunningOperations`` are at a limit. Users take turns.
 final class OperationLimit: Sendable {
     private struct State {
         var running = RunningOperations()
-        var waiters: Deque<(bytes: Int, continuation: CheckedContinuation<Void, Never>)> = []
+        var waiters: [String: Deque<(bytes: Int, continuation: CheckedContinuation<Void, Never>)>] = [:]
+        /// The users with waiters, the next one first.
+        var users: Deque<String> = []
     }
 
     private let state = Mutex(State())
+
+    var waiterCount: Int { state.withLock { $0.waiters.values.reduce(0) { $0 + $1.count } } }
 
     /// The share of one operation. The operation does not count while it waits for a webhook.
     private final class Share: RequestSlot {
@@ -75,11 +79,12 @@ final class OperationLimit: Sendable {
     }
 
     /// Returns when there is space for an operation with this many bytes.
-    func turn(bytes: Int) async -> any RequestSlot {
+    func turn(bytes: Int, for user: String) async -> any RequestSlot {
         await withCheckedContinuation { continuation in
             let isAdmitted = state.withLock { state in
                 if state.waiters.isEmpty, state.running.admit(bytes: bytes) { return true }
-                state.waiters.append((bytes, continuation))
+                if state.waiters[user] == nil { state.users.append(user) }
+                state.waiters[user, default: []].append((bytes, continuation))
                 return false
             }
             if isAdmitted { continuation.resume() }
@@ -91,9 +96,13 @@ final class OperationLimit: Sendable {
         let admitted = state.withLock { state in
             state.running.finish(bytes: bytes)
             var admitted: [CheckedContinuation<Void, Never>] = []
-            while let next = state.waiters.first, state.running.admit(bytes: next.bytes) {
+            while let user = state.users.first, let next = state.waiters[user]?.first,
+                state.running.admit(bytes: next.bytes)
+            {
                 admitted.append(next.continuation)
-                state.waiters.removeFirst()
+                state.users.removeFirst()
+                state.waiters[user]?.removeFirst()
+                if state.waiters[user]?.isEmpty == true { state.waiters[user] = nil } else { state.users.append(user) }
             }
             return admitted
         }

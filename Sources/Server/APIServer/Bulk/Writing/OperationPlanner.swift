@@ -159,6 +159,12 @@ struct OperationPlanner: Sendable {
             }
         }
         let isNamed = verb != "create" || !target.subresource.isEmpty
+        if isNamed, target.name.isEmpty {
+            guard batch.defaults.name.utf8.count <= BulkService.sharedTextBytesMax else {
+                throw .badRequest("the default name exceeds \(BulkService.sharedTextBytesMax) bytes")
+            }
+            target.name = batch.defaults.name
+        }
         guard !isNamed || !target.name.isEmpty else { throw .badRequest("the operation names no object") }
         var request = ObjectRequest(
             from: sender,

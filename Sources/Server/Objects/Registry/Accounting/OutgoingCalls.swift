@@ -21,6 +21,7 @@ package final class OutgoingCalls: Sendable {
     private static let serverLimits: UserLedger.Limits = UserLedger.Limits(
         userMax: 1024, tenantMax: 1536, scarceFrom: 2048, guaranteed: 64, totalMax: 3840)
 
+    let turns: WebhookTurns = WebhookTurns()
     private let servers: Mutex<Servers> = Mutex(Servers())
     private let all: UserPool = UserPool(
         UserLedger.Limits(userMax: 6000, tenantMax: 8000, scarceFrom: 10_000, guaranteed: 64))

@@ -179,6 +179,7 @@ package final class AdmissionChain: Sendable {
     let defaultTolerations: EditPlan<Void>
     let plugins: [any AdmissionPlugin]
     let enforcesQuotas: Bool
+    let requiresNamespaces: Bool
     private let plans: Mutex<(generation: UInt64, byClass: [WriteClass: WritePlan])> = Mutex((0, [:]))
 
     init(_ settings: AdmissionSettings) {
@@ -186,6 +187,7 @@ package final class AdmissionChain: Sendable {
         // The escalation check is not a plugin in Kubernetes, and no flag disables it.
         plugins = Admission.plugins.filter(settings.isEnabled) + [RoleEscalation()]
         enforcesQuotas = settings.isEnabled(ResourceQuotaPlugin())
+        requiresNamespaces = settings.isEnabled(NamespaceLifecycle())
         defaultTolerations = settings.defaultTolerations.edits()
     }
 

@@ -21,7 +21,7 @@ struct MutatingAdmissionWebhook: MutatingPlugin, DynamicPlugin {
         guard !webhooks.isEmpty else { return }
         let start: ContinuousClock.Instant = .now
         defer { request.operation.webhookTime?.add(since: start) }
-        let deadline = start + AdmissionRequest.webhooksDurationMax
+        var deadline = start + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot
         slot?.pause()
         defer { slot?.resume() }
@@ -33,7 +33,7 @@ struct MutatingAdmissionWebhook: MutatingPlugin, DynamicPlugin {
             defer {
                 request.annotateMutation(by: match, patch: received, hasChangedObject: request.object != before)
             }
-            received = try await patch(request, match, deadline)
+            received = try await patch(request, match, &deadline)
             if let received { request.object = try await request.patched(by: received, of: match) }
             request.webhookReinvocation.record(
                 match.webhook.id, isReinvoked: match.webhook.isReinvoked, hasChangedObject: request.object != before)
@@ -47,13 +47,13 @@ struct MutatingAdmissionWebhook: MutatingPlugin, DynamicPlugin {
         guard !webhooks.isEmpty else { return }
         let start: ContinuousClock.Instant = .now
         defer { request.operation.webhookTime?.add(since: start) }
-        let deadline = start + AdmissionRequest.webhooksDurationMax
+        var deadline = start + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot
         slot?.pause()
         defer { slot?.resume() }
         for match in webhooks {
             guard try await request.meetsConditions(of: match),
-                try await patch(request, match, deadline) != nil
+                try await patch(request, match, &deadline) != nil
             else { continue }
             throw .internalError(
                 "admission webhook \(match.webhook.name.quoted) attempted to modify "
@@ -63,10 +63,10 @@ struct MutatingAdmissionWebhook: MutatingPlugin, DynamicPlugin {
 
     private func patch(
         _ request: AdmissionRequest, _ match: WebhookTable.Match,
-        _ deadline: ContinuousClock.Instant
+        _ deadline: inout ContinuousClock.Instant
     ) async throws(APIError) -> [UInt8]? {
         do throws(WebhookError) {
-            return try await request.call(match, isMutating: true, until: deadline)
+            return try await request.call(match, isMutating: true, until: &deadline)
         } catch {
             switch error {
             case .refused(let refusal), .notAsked(let refusal): throw refusal

@@ -18,7 +18,8 @@ struct ResourceQuotaPlugin: AdmissionPlugin {
 
     func validates(_ write: WriteClass) -> Bool { write.verb != .delete && write.subresource != "status" }
 
-    func validate(_ request: AdmissionRequest) throws(APIError) {
+    func validate(_ request: AdmissionRequest) async throws(APIError) {
+        if case .batch = request.registry.storage { try await request.registry.countQuotasOfBatch(for: request) }
         let quotas = request.registry.quotas.current(in: request.namespace)
         if request.object.type === CoreV1.Event.messageType { return try limitEvents(request, by: quotas) }
         let limited = request.registry.admission.settings.limitedResources

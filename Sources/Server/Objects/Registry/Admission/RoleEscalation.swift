@@ -15,7 +15,7 @@ struct RoleEscalation: MutatingPlugin {
         let (new, old) = (request.object, request.old)
         let registry = request.registry
         let check = EscalationCheck(
-            authorizer: registry.authorizer, policy: registry.policy.current)
+            authorizer: registry.authorizer, policy: registry.policy.current, bindable: try roleInBatch(of: request))
         let user = request.operation.caller
         if let role = RbacV1.Role(new) {
             try check.permit(role: role, replacing: old.flatMap { RbacV1.Role($0) }, by: user)
@@ -28,5 +28,21 @@ struct RoleEscalation: MutatingPlugin {
             try check.permit(
                 binding: binding, replacing: old.flatMap { RbacV1.ClusterRoleBinding($0) }, by: user)
         }
+    }
+
+    /// Returns the role of a binding as an atomic batch has left it; nil for other requests.
+    private func roleInBatch(of request: AdmissionRequest) throws(APIError) -> RBACPolicy? {
+        guard case .batch = request.registry.storage,
+            let reference = RbacV1.RoleBinding(request.object)?.roleRef
+                ?? RbacV1.ClusterRoleBinding(request.object)?.roleRef
+        else { return nil }
+        var roles: RBACPolicy = RBACPolicy()
+        if reference.kind == "Role", !request.namespace.isEmpty {
+            let role: RbacV1.Role? = try request.registry.find(namespace: request.namespace, name: reference.name)
+            if let role { roles.upsert(role.tree) }
+        } else if let role: RbacV1.ClusterRole = try request.registry.find(namespace: nil, name: reference.name) {
+            roles.upsert(role.tree)
+        }
+        return roles
     }
 }

@@ -33,8 +33,9 @@ struct ValidatingAdmissionWebhook: DynamicPlugin {
         of request: AdmissionRequest, by match: WebhookTable.Match, _ index: Int,
         _ deadline: ContinuousClock.Instant
     ) async -> APIError? {
+        var deadline: ContinuousClock.Instant = deadline
         do throws(WebhookError) {
-            _ = try await request.call(match, isMutating: false, until: deadline)
+            _ = try await request.call(match, isMutating: false, until: &deadline)
             return nil
         } catch {
             switch error {

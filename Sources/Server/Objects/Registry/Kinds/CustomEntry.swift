@@ -87,7 +87,7 @@ struct CustomEntry: Sendable {
         }
         let storageVersion = spec.versions.first(where: \.storage)?.name ?? ""
         let kind = CustomKind(
-            name: definition.metadata.name, listKind: names.listKind, types: types,
+            name: definition.metadata.name, uid: facts.uid, listKind: names.listKind, types: types,
             storage: types[storageVersion]
                 ?? MessageType(
                     customKind: names.kind, group: spec.group, version: storageVersion,

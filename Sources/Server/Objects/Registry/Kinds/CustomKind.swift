@@ -7,6 +7,8 @@ import Wire
 final class CustomKind: Sendable {
     /// The definition's name: `widgets.example.com`.
     let name: String
+    /// Of the definition; empty if that is not stored.
+    let uid: String
     let listKind: String
     /// The types of all versions by name. Includes versions that are not served, since stored objects may have them.
     let types: [String: MessageType]
@@ -24,9 +26,10 @@ final class CustomKind: Sendable {
     private static let generations: Atomic<Int> = Atomic(0)
 
     init(
-        name: String, listKind: String, types: [String: MessageType], storage: MessageType,
+        name: String, uid: String, listKind: String, types: [String: MessageType], storage: MessageType,
         webhook: ApiextensionsV1.WebhookConversion?, conversions: ConvertedObjects
     ) {
+        self.uid = uid
         self.conversions = conversions
         (self.name, self.listKind, self.types) = (name, listKind, types)
         (self.storage, self.webhook) = (storage, webhook)

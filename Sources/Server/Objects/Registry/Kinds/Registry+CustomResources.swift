@@ -35,10 +35,13 @@ extension Registry {
             }
         }
         var call: OutgoingCalls.Call?
-        defer { extendLifetime(call) }
+        var turn: WebhookTurns.Turn?
+        defer { extendLifetime((call, turn)) }
         // Conversions are cached and shared, so the whole operation counts as one call.
-        if operation.definition?.custom?.webhook != nil, operation.verb != .watch {
-            call = try await outgoing.begin(to: "the conversion of \(operation.qualified)", by: operation.caller)
+        if let kind = operation.definition?.custom, kind.webhook != nil, operation.verb != .watch {
+            let server: String = "the conversion of \(operation.qualified)"
+            if operation.type !== kind.storage { turn = try await outgoing.turns.wait(at: server, for: operation) }
+            call = try await outgoing.begin(to: server, by: operation.caller)
         }
         let outcome = try await executeOnNewest(action, operation)
         switch outcome {
@@ -61,7 +64,8 @@ extension Registry {
     /// Stores a complete object in the storage version. As in Kubernetes, the defaults that it lacks by now, such as that of
     /// a new object's status, are added whenever it is read.
     func store(
-        _ given: Message, of kind: CustomKind, over current: CurrentObject?, _ operation: Operation
+        _ given: Message, of kind: CustomKind, over current: CurrentObject?, in namespace: Container?,
+        _ operation: Operation
     ) async throws(APIError) -> EncodedObject {
         let stored = try await convert(given, to: kind.storage, of: kind)
         if let current, stored.isSame(as: try kind.asStored(current)), try !isOutdated(stored.metadata.name, operation)
@@ -73,7 +77,8 @@ extension Registry {
         if isConverted || stored.content["status"] == nil && kind.hasDefaultStatus {
             kind.applyDefaults(to: &complete)
         }
-        return try kind.current(try await commit(stored, over: current, lacksDefaults: complete != stored, operation))
+        return try kind.current(
+            try await commit(stored, over: current, in: namespace, lacksDefaults: complete != stored, operation))
     }
 
     /// Converts an object to the storage version, with its defaults.

@@ -51,7 +51,9 @@ package final class ServedResources: Sendable {
 
     /// Serves the kind of a definition that is not stored. Its status must have accepted names.
     package func serve(_ definition: ApiextensionsV1.CustomResourceDefinition) {
-        _ = setDefinition(ObjectCodec.bytes(definition.tree), name: definition.metadata.name)
+        var unstored: ApiextensionsV1.CustomResourceDefinition = definition
+        unstored.metadata.uid = ""
+        _ = setDefinition(ObjectCodec.bytes(unstored.tree), name: definition.metadata.name)
     }
 
     /// Updates a definition. Called on the store's thread in the order of the changes, so that the definition is

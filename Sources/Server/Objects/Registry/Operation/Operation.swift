@@ -1,5 +1,6 @@
 import APIErrors
 public import Authentication
+package import StoreCore
 public import Tables
 public import Wire
 
@@ -36,6 +37,8 @@ public struct Operation: Sendable {
     package var webhookTime: WaitingTime?
     /// The atomic batch that the operation belongs to; nil if it is executed alone.
     package var batch: AtomicBatch?
+    /// The store's revision before a change was authorized; nil if the caller's rights depend on no namespace.
+    package var authorizedAt: Revision?
     /// For a watch: how long its changes are held back, as a fault for tests.
     package var eventDelay: Duration = .zero
     /// Receives problems that are accepted.

@@ -45,7 +45,12 @@ extension Registry {
             await Budget.suspended { await compare(object, withGeneralPath: write, operation, choices) }
         #endif
         let key: [UInt8] = key(operation, name: name)
-        guard let companions = try await admit(object, recipe.steps, operation) else { return nil }
+        let namespace: Container? = try openNamespace(of: operation)
+        if let namespace, operation.isAuthorized(before: namespace.revision) { return nil }
+        guard namespace != nil || requiredNamespace(of: operation) == nil,
+            var companions = try await admit(object, recipe.steps, operation)
+        else { return nil }
+        if let namespace { companions.containers = [namespace] }
         if operation.wantsJSON { object.json = SharedJSON() }
         let result: ObjectStorage.WriteResult
         do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
@@ -54,7 +59,10 @@ extension Registry {
             throw try alreadyExists(operation, name)
         }
         switch result {
-        case .isTaken: return nil
+        case .isOvertaken:
+            try await confirmNewest()
+            _ = try await containers(ofNew: name, admittedTo: namespace, operation)
+            return nil
         case .exceedsQuota(let why):
             throw APIError.forbidden(operation.qualified, name, because: why).triggered(by: .quota)
         case .written(let revision): object.revision = revision

@@ -23,12 +23,22 @@ package final class AtomicBatch: Sendable {
         var entries: [[UInt8]: Written] = [:]
         /// The keys of written objects, by the prefix that all keys of their kind have.
         var written: [[UInt8]: Set<[UInt8]>] = [:]
+        /// The stored revisions that the transaction compares: of the objects that operations have written or named.
+        var expected: [[UInt8]: Revision] = [:]
+        /// The keys of the containers that it tests.
+        var containers: Set<[UInt8]> = []
         var writeCount = 0
         /// Of all versions that it has written.
         var valueBytes: Int = 0
         /// For each write, the stored revision of the object that it changes; ``Revision/none`` for a new object.
         var earlier: [Int64: Revision] = [:]
         var endings: [@Sendable () -> Void] = []
+
+        /// Two different revisions for one key make the transaction fail.
+        mutating func expect(_ key: [UInt8], at revision: Revision) {
+            guard expected.updateValue(revision, forKey: key) != revision else { return }
+            transaction.compares.append(Compare(key, .equal, .modRevision(revision)))
+        }
     }
 
     /// What was there before the batch.
@@ -42,6 +52,9 @@ package final class AtomicBatch: Sendable {
 
     /// Revisions are not known before the batch is stored. Until then, each write has one that no object can have.
     private static let firstRevision: Int64 = 1 << 62
+
+    /// Whether a revision is that of a batch's write.
+    static func isPending(_ revision: Revision) -> Bool { revision.number >= firstRevision }
 
     /// - Parameter base: Not a batch.
     package init(over base: ObjectStorage, _ layout: KeyLayout, isDryRun: Bool = false) {
@@ -89,6 +102,20 @@ extension AtomicBatch {
     func get(_ key: [UInt8]) throws(StoreError) -> ObjectStorage.Entry? {
         guard let written = state.withLock({ $0.entries[key] }) else { return try base.get(key) }
         return written.value.map { .pending($0, written.revision) }
+    }
+
+    /// Whether an object that was there before the batch is gone.
+    func hasDeletedStored(_ key: [UInt8]) -> Bool {
+        state.withLock { $0.entries[key]?.revision == Revision.none && $0.expected[key] != Revision.none }
+    }
+
+    /// Runs an operation that names an object. The batch depends on that object even if it does not change it.
+    func relying(on key: [UInt8], _ operation: () async throws(APIError) -> Outcome) async throws(APIError) -> Outcome {
+        let revision: Revision
+        do throws(StoreError) { revision = try get(key)?.revision ?? .none } catch { throw APIError(store: error) }
+        let outcome: Outcome = try await operation()
+        state.withLock { if $0.expected[key] == nil { $0.expect(key, at: revision) } }
+        return outcome
     }
 
     func count(_ range: KeyRange, at revision: Revision) throws(StoreError) -> Int {
@@ -209,7 +236,12 @@ extension AtomicBatch {
             state.transaction.success.append(value.map { .put(key: key, value: $0) } ?? .delete(.key(key)))
             companions.addFollowing(to: &state.transaction)
             if state.written[layout.kindPrefix(of: key), default: []].insert(key).inserted {
-                state.transaction.compares.append(Compare(key, .equal, .modRevision(expected)))
+                state.expect(key, at: expected)
+            }
+            for container in companions.containers where state.expected[container.key] == nil {
+                if state.containers.insert(container.key).inserted {
+                    state.transaction.compares.append(container.compare)
+                }
             }
             // A quota that is written includes what the batch has used of it before.
             if state.entries[key] != nil { state.transaction.merges.removeAll { $0.key == key } }
@@ -240,13 +272,13 @@ extension AtomicBatch {
 
     /// Stores what the batch has written, unless it is a dry run.
     ///
-    /// - Returns: Nil if an object, a quota or an address has changed in the meantime, so that the operations have to
+    /// - Returns: Nil if an object, a container, a quota or an address has changed in the meantime, so that the operations have to
     ///   run again.
     package func commit() async throws(APIError) -> StoredRevisions? {
         let transaction = transaction
         do throws(StoreError) {
-            if !isDryRun, !transaction.success.isEmpty {
-                return try await base.commit(transaction).map { StoredRevisions(revisions: $0) }
+            if !isDryRun, !transaction.compares.isEmpty {
+                return try await store(transaction).map { StoredRevisions(revisions: $0) }
             }
             try transaction.check()
             // As after any dry run, an object keeps its revision, and a new one has none.
@@ -255,6 +287,19 @@ extension AtomicBatch {
                 revisions: transaction.success.indices.map { earlier[Self.firstRevision + Int64($0)] ?? Revision.none })
         } catch { throw error == .tooLarge ? .batchTooLarge : APIError(store: error) }
     }
+
+    private func store(_ transaction: Transaction) async throws(StoreError) -> [Revision]? {
+        do throws(StoreError) { return try await base.commit(transaction) } catch {
+            guard error == .noSpace else { throw error }
+        }
+        // A full disk takes only deletions, so a deleted pod is not stored with its deletion timestamp first.
+        var deletions: Transaction = transaction
+        for case (let index, .put(let key, _, _)) in transaction.success.enumerated() {
+            guard hasDeletedStored(key) else { throw .noSpace }
+            deletions.success[index] = .delete(.key(key))
+        }
+        return try await base.commit(deletions)
+    }
 }
 
 extension APIError {
@@ -262,7 +307,7 @@ extension APIError {
         code: 413, reason: .requestEntityTooLarge,
         message: "the atomic batch is larger than a transaction of the store can be "
             + "(\(StoreLimits.transactionBytesMax >> 20) MiB and \(StoreLimits.transactionOperationsMax) conditions "
-            + "and changes, or less on etcd): divide it")
+            + "and changes, or etcd's --max-request-bytes and --max-txn-ops): divide it")
 }
 
 extension KeyLayout {

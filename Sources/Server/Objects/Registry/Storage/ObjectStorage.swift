@@ -133,7 +133,7 @@ extension ObjectStorage {
 
 extension ObjectStorage {
     /// The newest revision that can be read.
-    var revision: Revision {
+    package var revision: Revision {
         switch self {
         case .store(let store): store.revision
         case .batch(let batch): batch.base.revision
@@ -190,8 +190,10 @@ extension ObjectStorage {
         var addresses: [(key: [UInt8], value: [UInt8]?)] = []
         /// Changes of quotas, which are made to their newest versions: ``Registry/merged(_:_:)``.
         var usage: [Merge] = []
+        /// Conditions of a create.
+        var containers: [Container] = []
 
-        var isEmpty: Bool { claims.isEmpty && released.isEmpty && usage.isEmpty }
+        var isEmpty: Bool { claims.isEmpty && released.isEmpty && usage.isEmpty && containers.isEmpty }
 
         /// Adds the writes that follow that of the object.
         func addFollowing(to transaction: inout Transaction) {
@@ -205,8 +207,8 @@ extension ObjectStorage {
     /// The outcome of a write that depends on more than the object's revision.
     enum WriteResult {
         case written(Revision)
-        /// Another member has claimed one of the values. The caller allocates again.
-        case isTaken
+        /// Another member has claimed one of the values, or a container has changed. The caller reads both again.
+        case isOvertaken
         /// A quota refuses the object, with Kubernetes' message.
         case exceedsQuota(String)
     }

@@ -15,17 +15,23 @@ package struct ObjectCount: Sendable {
 }
 
 extension Registry {
+    /// The served kinds whose objects are stored, each in one version.
+    var storedTypes: [MessageType] {
+        var seen: Set<[UInt8]> = []
+        return resources.current.types.filter { type in
+            guard let resource = type.resource, resource.verbs.contains("watch"), Conversion(of: type) == nil else {
+                return false
+            }
+            // The versions of a resource share their objects.
+            return seen.insert(layout.collection(type, resource, namespace: nil)).inserted
+        }
+    }
+
     /// Returns the counts of all stored resources, ordered by group and name.
     package func countObjects() -> [ObjectCount] {
-        var seen: Set<[UInt8]> = []
-        let counts = resources.current.types.compactMap { type -> ObjectCount? in
-            guard let resource = type.resource, resource.verbs.contains("watch"), Conversion(of: type) == nil else {
-                return nil
-            }
-            let collection = layout.collection(type, resource, namespace: nil)
-            // The versions of a resource share their objects.
-            guard seen.insert(collection).inserted else { return nil }
-            let size = hub.store.size(of: .prefix(collection))
+        let counts = storedTypes.compactMap { type -> ObjectCount? in
+            guard let resource = type.resource else { return nil }
+            let size = hub.store.size(of: .prefix(layout.collection(type, resource, namespace: nil)))
             return ObjectCount(group: type.group, resource: resource.name, count: size.keys, bytes: size.bytes)
         }
         return counts.sorted { ($0.group, $0.resource) < ($1.group, $1.resource) }

@@ -15,6 +15,7 @@ extension Store {
         var write = Transaction(
             if: [Compare(key, .equal, .modRevision(expected))], then: [.put(key: key, value: value)], merging: usage,
             else: ([key] + usage.map(\.key)).map { .range(RangeQuery(.key($0))) })
+        for container in companions.containers { write.compares.append(container.compare) }
         for claim in companions.claims {
             write.compares.append(Compare(claim, .less, .modRevision(companions.claimsSeen.next)))
             write.success.append(.put(key: claim, value: []))
@@ -31,7 +32,7 @@ extension Store {
         if let refusal = Registry.refusal(of: usage, by: quotas) { return .exceedsQuota(refusal) }
         let current = found.first??.modRevision ?? .none
         guard current == expected else { throw .conflict(current: current) }
-        return .isTaken
+        return .isOvertaken
     }
 
     /// ``ObjectStorage/delete(_:expecting:with:)``, as one transaction.

@@ -39,7 +39,7 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
             // gRPC has a size limit of its own, above etcd's.
             case .resourceExhausted where says("larger than max"): .tooLarge
             case .resourceExhausted: .overloaded
-            case .invalidArgument where says("too large"): .tooLarge
+            case .invalidArgument where says("too large") || says("too many operations"): .tooLarge
             // Said before the request is proposed.
             case .unavailable where isUnproposed, .failedPrecondition where isUnproposed: .unavailable(text)
             case .unavailable, .deadlineExceeded, .cancelled, .unknown, .internalError:

@@ -24,6 +24,9 @@ struct ImagePolicyWebhook: OptionalPlugin, ConfigurablePlugin {
             throw request.refusal("\(name) has no backend")
         }
         let server: String = "the image policy backend"
+        let turn: WebhookTurns.Turn? = try await request.registry.outgoing.turns.wait(
+            at: server, for: request.operation, holding: request.object)
+        defer { extendLifetime(turn) }
         let call = try await request.registry.outgoing.begin(
             to: server, bytes: review.count, by: request.operation.caller)
         defer { extendLifetime(call) }

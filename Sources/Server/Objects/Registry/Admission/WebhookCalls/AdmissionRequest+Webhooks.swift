@@ -15,11 +15,22 @@ extension AdmissionRequest {
 
     /// Calls one webhook.
     ///
+    /// - Parameter deadline: Is postponed by the time that a bulk operation waits for its turn.
     /// - Returns: Its JSON patch; nil if it does not change the object.
     func call(
-        _ match: WebhookTable.Match, isMutating: Bool, until deadline: ContinuousClock.Instant
+        _ match: WebhookTable.Match, isMutating: Bool, until deadline: inout ContinuousClock.Instant
     ) async throws(WebhookError) -> [UInt8]? {
-        let (webhook, start) = (match.webhook, ContinuousClock.now)
+        let webhook: Webhook = match.webhook
+        var turn: WebhookTurns.Turn?
+        defer { extendLifetime(turn) }
+        if operation.takesTurns {
+            let left: Duration = deadline - ContinuousClock.now
+            do throws(APIError) {
+                turn = try await registry.outgoing.turns.wait(at: webhook.name, for: operation, holding: object)
+            } catch { throw .notAsked(error) }
+            deadline = ContinuousClock.now + left
+        }
+        let start: ContinuousClock.Instant = .now
         do throws(WebhookError) {
             guard let response = try await response(of: match, isMutating: isMutating, until: deadline) else {
                 return nil
