@@ -1,7 +1,8 @@
 """REST is the judge of the bulk service.
 
 Three servers get the same operations: over REST, in bulk, and in atomic batches. Their outcomes, objects and audit
-events may differ only as docs/reference/bulk.md says.
+events may differ only as docs/reference/bulk.md says. Concurrent requests of all three forms must have the outcomes of
+a serial order, on each storage back end.
 """
 
 import base64
@@ -17,9 +18,11 @@ import threading
 import pytest
 
 import bulk_operations as generated
+from bulk_histories import DISTURBANCES, History
 from bulk_operations import CLUSTER_SCOPED, KINDS, SENDERS, SUBRESOURCES
 from bulk_service import bulk as bulk
 from bulk_service import credentials, grpc
+from bulk_site import Site
 from plane import API_ONLY, TOKENS, UNVERIFIED, ControlPlane, make_key_and_certificate
 from seeds import seeds
 from waiting import PATIENCE_SECONDS, eventually
@@ -390,3 +393,18 @@ def test_every_writable_subresource_is_generated(servers):
     chance = random.Random(1)
     assert {generated.operation(chance, "a").subresource for _ in range(1000)} == SUBRESOURCES | {""}
     assert served - {"", "attach", "exec", "portforward", "proxy"} == SUBRESOURCES
+
+
+@pytest.fixture(scope="module", params=["one", "members", "etcd"])
+def site(request, tmp_path_factory, bulk):
+    with Site(tmp_path_factory.mktemp(request.param), bulk, request.param) as site:
+        yield site
+
+
+@pytest.mark.parametrize("seed", seeds([1]))
+@pytest.mark.parametrize("disturbance", DISTURBANCES)
+def test_concurrent_requests_have_a_serial_order(site, disturbance, seed):
+    history = History(site, random.Random(f"{disturbance} {seed}"), f"{disturbance}-{seed}")
+    for is_replaced in [False, True]:
+        history.play(disturbance, is_replaced)
+        history.check()

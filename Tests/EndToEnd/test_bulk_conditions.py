@@ -1,0 +1,215 @@
+"""What writes depend on, what a batch sees of itself, and how bulk writes share etcd and webhooks."""
+
+import base64
+import concurrent.futures
+import json
+import subprocess
+import time
+
+import pytest
+
+from bulk_operations import Operation
+from bulk_service import bulk as bulk
+from bulk_service import connect, selection
+from bulk_site import SLOW, Client, Site, create, delete, label
+from disks import fill, small_disk
+from plane import API_ONLY, BIN, ControlPlane
+from waiting import eventually
+
+POD = {"containers": [{"name": "c", "image": "i"}]}
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory, bulk):
+    with Site(tmp_path_factory.mktemp("one"), bulk, "one") as site:
+        yield site
+
+
+@pytest.fixture(scope="module")
+def on_etcd(tmp_path_factory, bulk):
+    with Site(tmp_path_factory.mktemp("etcd"), bulk, "etcd") as site:
+        yield site
+
+
+@pytest.fixture
+def pool():
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        yield pool
+
+
+def codes(outcomes):
+    return [code for code, _ in outcomes]
+
+
+def binding(name, kind, role):
+    subjects = [{"kind": "User", "name": "nobody"}]
+    return create("rolebindings", name, roleRef={"kind": kind, "name": role}, subjects=subjects)
+
+
+def team(site, namespace):
+    """Returns clients of the cluster's administrator, and of the new namespace's."""
+    admin = site.clients[0]
+    admin.add(create("namespaces", namespace), binding(f"{namespace}/team", "ClusterRole", "admin"))
+    user = Client(admin.plane, admin.bulk, "nobody-token")
+    eventually(lambda: user.get("serviceaccounts", f"{namespace}/default") and user.get("roles", f"{namespace}/"))
+    return admin, user
+
+
+def test_a_slow_write_does_not_reach_the_next_owner_of_its_namespace(site, pool):
+    admin, user = team(site, "reused")
+    user.add(create("secrets", "reused/old", {"labels": SLOW}))
+    with site.gate.closed():
+        began = time.monotonic()
+        writes = [
+            pool.submit(user.over_rest, create("secrets", "reused/a", {"labels": SLOW})),
+            pool.submit(user.over_rest, label("secrets", "reused/old", "patched")),
+            pool.submit(lambda: user.in_bulk([create("secrets", "reused/b", {"labels": SLOW})], atomic=True)[0]),
+        ]
+        eventually(lambda: len(site.gate.arrived) == 3)
+        admin.add(delete("namespaces", "reused"))
+        eventually(lambda: not admin.get("namespaces", "reused"))
+        own = admin.add(create("namespaces", "reused"), create("secrets", "reused/old"))
+        has_timed_out = time.monotonic() - began > 30
+    assert codes(write.result() for write in writes) == [404, 403, 404] or has_timed_out
+    assert [item["metadata"] for item in admin.get("secrets", "reused/")["items"]] == [own["metadata"]]
+
+
+def test_doctor_names_objects_without_a_namespace(site):
+    def findings():
+        words = [BIN / "martlet", "doctor", "--json", "--kubeconfig", admin.plane.kubeconfig]
+        report = json.loads(subprocess.run(words, capture_output=True, check=False).stdout)
+        return [found["message"] for found in report["findings"] if found["check"] == "objects"]
+
+    admin, _ = team(site, "left")
+    admin.add(create("secrets", "left/over", {"finalizers": ["example.com/wait"]}), delete("namespaces", "left"))
+    eventually(lambda: admin.get("namespaces", "left")["status"]["conditions"])
+    assert findings() == []
+    assert admin.request("PUT", "/api/v1/namespaces/left/finalize", {"metadata": {"name": "left"}})[0] == 200
+    assert findings() == ["the namespace of 1 object does not exist: core/secrets/left/over"]
+
+
+@pytest.mark.parametrize("is_dry_run", [True, False])
+def test_a_quota_limits_the_rest_of_its_batch(site, is_dry_run):
+    def write(first, names):
+        pods = [create("pods", f"{namespace}/{name}", spec=POD) for name in names]
+        return codes(admin.in_bulk([first, *pods], atomic=True, dry_run=is_dry_run))
+
+    namespace = f"quota-{is_dry_run}".lower()
+    admin, _ = team(site, namespace)
+    admin.add(create("pods", f"{namespace}/earlier", spec=POD))
+    quota = create("resourcequotas", f"{namespace}/few", spec={"hard": {"pods": "3"}})
+    assert write(quota, "abc") == [424, 424, 424, 403]
+    assert write(quota, "ab") == [201, 201, 201]
+    if not is_dry_run:
+        assert admin.get("resourcequotas", quota.name)["status"] == {"hard": {"pods": "3"}, "used": {"pods": "3"}}
+        raised = Operation("merge", "resourcequotas", quota.name, {"spec": {"hard": {"pods": "4"}}})
+        assert write(raised, "cd") == [424, 424, 403]
+        assert write(raised, "c") == [200, 201]
+
+
+def test_a_binding_finds_the_role_of_its_batch(site):
+    def role(name, resource):
+        return create("roles", f"roles/{name}", rules=[{"apiGroups": [""], "resources": [resource], "verbs": ["create"]}])
+
+    admin, user = team(site, "roles")
+    admin.add(role("mighty", "resourcequotas"))
+    for operations, expected in [
+        ([role("a", "pods"), binding("roles/a", "Role", "a")], [201, 201]),
+        ([delete("roles", "roles/a"), binding("roles/b", "Role", "a")], [424, 404]),
+        ([label("roles", "roles/mighty", "mine"), binding("roles/c", "Role", "mighty")], [424, 403]),
+        # The caller keeps its rights until the batch is stored.
+        ([delete("rolebindings", "roles/team"), role("d", "secrets")], [200, 201]),
+    ]:
+        assert codes(user.in_bulk(operations, atomic=True)) == expected
+
+
+def test_bulk_writes_take_turns_at_a_webhook(site, pool):
+    admin, user = team(site, "turns")
+    with site.gate.closed():
+        began = time.monotonic()
+        many = pool.submit(admin.in_bulk, [create("secrets", f"turns/s{n}", {"labels": SLOW}) for n in range(150)])
+        eventually(lambda: len(site.gate.arrived) >= 32)
+        one = pool.submit(user.in_bulk, [create("secrets", "turns/other", {"labels": SLOW})])
+        eventually(lambda: "other" in site.gate.arrived)
+        # Each timeout of the webhook lets others in.
+        assert len(site.gate.arrived) <= 33 * (1 + (time.monotonic() - began) // 30)
+    assert codes(many.result() + one.result()) == [201] * 151
+
+
+def test_open_follows_do_not_end_a_write(site, bulk):
+    admin, user = team(site, "follows")
+    followed = selection(bulk, "secrets")
+    followed.target.namespace = "follows"
+    own = [("grpc.use_local_subchannel_pool", 1)]
+    with connect(admin.plane, user.token, options=own) as one, connect(admin.plane, user.token, options=own) as other:
+        calls = [bulk.Stub(channel).Follow(bulk.FollowRequest(selections=[followed])) for channel in [one, other] * 70]
+        assert all(next(call).initial_list_complete for call in calls)
+        assert codes(user.in_bulk([create("secrets", "follows/a")])) == [201]
+
+
+def test_the_default_name_completes_a_target(site):
+    ((code, body),) = site.clients[0].in_bulk([label("namespaces", "", "a")], defaults={"name": "default"})
+    assert (code, body["metadata"]["name"]) == (200, "default")
+
+
+def test_submit_can_leave_the_fields_of_others(site):
+    admin = site.clients[0]
+    admin.add(create("configmaps", "default/owned", data={"by": "other"}))
+    text = json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "owned"}, "data": {"by": "submit"}})
+    for flags, status, owner in [(["--no-force-conflicts"], 1, "other"), ([], 0, "submit")]:
+        words = [BIN / "martlet-wire", "submit", "--kubeconfig", admin.plane.kubeconfig, "--apply", *flags, "-f", "-"]
+        assert subprocess.run(words, input=text, text=True, check=False).returncode == status
+        assert admin.get("configmaps", "default/owned")["data"] == {"by": owner}
+
+
+def test_an_atomic_batch_deletes_a_pod_on_a_full_disk(tmp_path, bulk):
+    with small_disk(tmp_path / "disk", 32) as disk:
+        plane = ControlPlane(tmp_path, *API_ONLY)
+        plane.data = disk / "data"
+        admin = Client(plane.start(), bulk)
+        admin.add(create("serviceaccounts", "default/default"), create("pods", "default/a", spec=POD))
+        fill(disk)
+        large = (create("configmaps", f"default/m{number}", data={"a": "x" * 100_000}) for number in range(400))
+        assert any(admin.over_rest(one)[0] == 500 for one in large)
+        deletion = delete("pods", "default/a")
+        assert codes(admin.in_bulk([deletion, create("secrets", "default/a")], atomic=True)) == [500, 500]
+        assert codes(admin.in_bulk([deletion], atomic=True)) == [200]
+        assert not admin.get("pods", "default/a")
+
+
+@pytest.mark.parametrize("resource", ["pods", "services"])
+def test_writes_that_share_a_key_take_few_transactions(on_etcd, resource):
+    def transactions():
+        return on_etcd.etcd.metric('grpc_server_started_total{grpc_method="Txn"')
+
+    admin = on_etcd.clients[1]
+    team(on_etcd, resource)
+    admin.add(create("resourcequotas", f"{resource}/many", spec={"hard": {"pods": "1000"}}))
+    eventually(lambda: admin.get("resourcequotas", f"{resource}/many")["status"]["used"])
+    spec = POD if resource == "pods" else {"type": "NodePort", "ports": [{"port": 80}]}
+    before = transactions()
+    assert codes(admin.in_bulk([create(resource, f"{resource}/n{n}", spec=spec) for n in range(100)])) == [201] * 100
+    assert transactions() - before <= 200
+
+
+def test_a_batch_above_the_limit_of_etcd_gets_413(on_etcd):
+    secrets = [create("secrets", f"default/s{number}") for number in range(128)]
+    code, message = on_etcd.clients[0].in_bulk(secrets, atomic=True)[0]
+    assert code == 413 and "--max-txn-ops" in message
+    assert codes(on_etcd.clients[0].in_bulk(secrets[1:], atomic=True)) == [201] * 127
+
+
+def test_a_port_that_a_batch_claims_and_releases_is_free(on_etcd):
+    service = create("services", "default/brief", spec={"type": "NodePort", "ports": [{"port": 80, "nodePort": 30007}]})
+    assert codes(on_etcd.clients[0].in_bulk([service, delete("services", service.name)], atomic=True)) == [201, 200]
+    on_etcd.clients[0].add(service)
+
+
+def test_an_owner_with_another_uid_loses_its_dependents(on_etcd):
+    admin, key = on_etcd.clients[0], "/registry/secrets/default/owner"
+    uid = admin.add(create("secrets", "default/owner"))["metadata"]["uid"]
+    owners = [{"apiVersion": "v1", "kind": "Secret", "name": "owner", "uid": uid}]
+    admin.add(create("secrets", "default/dependent", {"ownerReferences": owners}))
+    stored = base64.b64decode(on_etcd.etcd.get(key)[0]["value"])
+    on_etcd.etcd.put(key, stored.replace(uid.encode(), uid[::-1].encode()))
+    eventually(lambda: not admin.get("secrets", "default/dependent"))
