@@ -41,6 +41,10 @@ def codes(outcomes):
     return [code for code, _ in outcomes]
 
 
+def transactions(site):
+    return site.etcd.metric('grpc_server_started_total{grpc_method="Txn"')
+
+
 def binding(name, kind, role):
     subjects = [{"kind": "User", "name": "nobody"}]
     return create("rolebindings", name, roleRef={"kind": kind, "name": role}, subjects=subjects)
@@ -179,17 +183,24 @@ def test_an_atomic_batch_deletes_a_pod_on_a_full_disk(tmp_path, bulk):
 
 @pytest.mark.parametrize("resource", ["pods", "services"])
 def test_writes_that_share_a_key_take_few_transactions(on_etcd, resource):
-    def transactions():
-        return on_etcd.etcd.metric('grpc_server_started_total{grpc_method="Txn"')
-
     admin = on_etcd.clients[1]
     team(on_etcd, resource)
     admin.add(create("resourcequotas", f"{resource}/many", spec={"hard": {"pods": "1000"}}))
     eventually(lambda: admin.get("resourcequotas", f"{resource}/many")["status"]["used"])
     spec = POD if resource == "pods" else {"type": "NodePort", "ports": [{"port": 80}]}
-    before = transactions()
+    before = transactions(on_etcd)
     assert codes(admin.in_bulk([create(resource, f"{resource}/n{n}", spec=spec) for n in range(100)])) == [201] * 100
-    assert transactions() - before <= 200
+    assert transactions(on_etcd) - before <= 200
+
+
+def test_creates_get_past_the_changes_of_their_namespace(on_etcd, pool):
+    one, other = on_etcd.clients
+    team(on_etcd, "busy")
+    before = transactions(on_etcd)
+    labels = pool.submit(other.in_bulk, [label("namespaces", "busy", f"v{number}") for number in range(50)])
+    assert codes(one.in_bulk([create("secrets", f"busy/s{number}") for number in range(100)])) == [201] * 100
+    assert codes(labels.result()) == [200] * 50
+    assert transactions(on_etcd) - before <= 500
 
 
 def test_a_batch_above_the_limit_of_etcd_gets_413(on_etcd):

@@ -5,14 +5,26 @@ public import StoreCore
 extension EtcdFollower {
     /// Of a transaction whose quota, node ports or namespace others keep changing.
     private static let attemptsMax = 500
+    private static let unqueuedAttemptsMax: Int = 2
+
+    private typealias Outcome = (revision: Revision, succeeded: Bool)
 
     public func execute(_ write: Transaction) async throws(StoreError) -> (revision: Revision, succeeded: Bool) {
-        try await queues.holding(layout.sharedKeys(of: write)) { () async throws(StoreError) in
-            try await executeInTurn(write)
+        var keys: Set<[UInt8]> = layout.sharedKeys(of: write)
+        if keys.isEmpty {
+            if let outcome = try await execute(write, attemptsMax: Self.unqueuedAttemptsMax) { return outcome }
+            // Each change of a namespace fails all creates that are in flight, so they stop running together.
+            keys = Set(write.compares.filter { $0.test != nil }.map(\.range.start))
         }
+        let outcome: Outcome? = try await queues.holding(keys) { () async throws(StoreError) in
+            try await execute(write, attemptsMax: Self.attemptsMax)
+        }
+        guard let outcome else { throw .overloaded }
+        return outcome
     }
 
-    private func executeInTurn(_ write: Transaction) async throws(StoreError) -> (revision: Revision, succeeded: Bool) {
+    /// Returns nil if others were in the way of all attempts.
+    private func execute(_ write: Transaction, attemptsMax: Int) async throws(StoreError) -> Outcome? {
         var conflicts = 0
         var connection = 0
         var next = await reply { .write($0) }
@@ -31,7 +43,7 @@ extension EtcdFollower {
                     return (Revision(outcome.revision), outcome.succeeded)
                 }
                 conflicts += 1
-                guard conflicts < Self.attemptsMax else { throw .overloaded }
+                guard conflicts < attemptsMax else { return nil }
                 next = await reply { .write($0) }
             case .failed(let error): throw error
             case .proceed: preconditionFailure("only reads and watches proceed")
