@@ -20,7 +20,9 @@ TREES = create(
         "group": "example.com",
         "scope": "Namespaced",
         "names": {"plural": "trees", "kind": "Tree"},
-        "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}],
+        "versions": [
+            {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+        ],
     },
 )
 CONTENTS = {

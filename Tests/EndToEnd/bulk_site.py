@@ -88,7 +88,9 @@ class Gate(http.server.ThreadingHTTPServer):
             "timeoutSeconds": 30,
             "failurePolicy": "Ignore",
             "objectSelector": {"matchLabels": SLOW},
-            "rules": [{"operations": ["CREATE", "UPDATE"], "apiGroups": ["*"], "apiVersions": ["*"], "resources": ["*"]}],
+            "rules": [
+                {"operations": ["CREATE", "UPDATE"], "apiGroups": ["*"], "apiVersions": ["*"], "resources": ["*"]}
+            ],
             "clientConfig": {
                 "url": f"https://127.0.0.1:{self.server_port}/",
                 "caBundle": base64.b64encode(certificate.read_bytes()).decode(),

@@ -113,7 +113,9 @@ def test_a_quota_limits_the_rest_of_its_batch(site, is_dry_run):
 
 def test_a_binding_finds_the_role_of_its_batch(site):
     def role(name, resource):
-        return create("roles", f"roles/{name}", rules=[{"apiGroups": [""], "resources": [resource], "verbs": ["create"]}])
+        return create(
+            "roles", f"roles/{name}", rules=[{"apiGroups": [""], "resources": [resource], "verbs": ["create"]}]
+        )
 
     admin, user = team(site, "roles")
     admin.add(role("mighty", "resourcequotas"))
@@ -159,7 +161,9 @@ def test_the_default_name_completes_a_target(site):
 def test_submit_can_leave_the_fields_of_others(site):
     admin = site.clients[0]
     admin.add(create("configmaps", "default/owned", data={"by": "other"}))
-    text = json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "owned"}, "data": {"by": "submit"}})
+    text = json.dumps(
+        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "owned"}, "data": {"by": "submit"}}
+    )
     for flags, status, owner in [(["--no-force-conflicts"], 1, "other"), ([], 0, "submit")]:
         words = [BIN / "martlet-wire", "submit", "--kubeconfig", admin.plane.kubeconfig, "--apply", *flags, "-f", "-"]
         assert subprocess.run(words, input=text, text=True, check=False).returncode == status
