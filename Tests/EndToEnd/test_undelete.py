@@ -125,7 +125,7 @@ def test_the_runbook(cluster, tmp_path):
     shell = Shell(tmp_path, KUBECONFIG=cluster.plane.kubeconfig)
     with Runbook(shell, PAGE, "Undelete") as book:
         preview, result = book.run().split(" (dry run: nothing was changed)\n")
-        assert preview == result.rstrip() and "the data is gone with persistentvolumes/scratch" in result
+        assert preview == result.rstrip() and "the data may be gone with persistentvolumes/scratch" in result
         assert "grants its role again" in result
         eventually(is_as_before)
         eventually(lambda: cluster.must("GET", "/api/v1/persistentvolumes/retained")["status"]["phase"] == "Bound")

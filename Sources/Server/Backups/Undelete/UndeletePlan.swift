@@ -216,7 +216,7 @@ struct UndeletePlan: Sendable {
             guard case .volume(_, _, isRetained: false)? = object.saved?.detail else { return missing(volume) }
             return UndeleteOutcome(
                 .skipped,
-                "the data is gone with \(volume.text), whose reclaim policy was not Retain: create a new claim")
+                "the data may be gone with \(volume.text), whose reclaim policy was not Retain: create a new claim")
         }
         if live.isBeingDeleted { return UndeleteOutcome(.failed, "\(volume.text) is being deleted") }
         guard case .volume(let claim, let uid, _)? = live.detail, !claim.isEmpty, uid != objects[key]?.saved?.uid else {

@@ -91,6 +91,14 @@ struct ObservedClaim: Sendable {
         guard let storageClass else {
             return [warn("ProvisioningFailed", "storageclass.storage.k8s.io \"\(className)\" not found")]
         }
+        if isDelayed, storageClass.provisioner == HostPathProvisioner.name,
+            HostPathProvisioner.refusal(claim, storageClass, place) != nil, try match(takesFree: true) != nil
+        {
+            // The scheduler considers existing volumes only for a claim without a selected node.
+            var changed = claim
+            changed.metadata.annotations[VolumeAnnotation.selectedNode] = nil
+            return [.update(changed.tree)]
+        }
         return provision(storageClass)
     }
 

@@ -121,8 +121,10 @@ public struct VolumeBinder: Controller {
         if context.settings.provisionsAllClasses, found?.provisioner != "kubernetes.io/no-provisioner" {
             found?.provisioner = HostPathProvisioner.name
             found?.mountOptions = []
+            found?.parameters = [:]
         } else if context.settings.provisionsHostPaths, found?.provisioner == "kubernetes.io/host-path" {
             found?.provisioner = HostPathProvisioner.name
+            found?.parameters = [:]
         }
         return found
     }

@@ -106,16 +106,29 @@ struct VolumeDirectory: Sendable {
     }
 
     private func container(for task: Task) -> CoreV1.Container {
-        // Any user of a container can write to the volume, but the node's own users cannot reach it.
+        // Any user of a container can write to the volume, but the node's own users cannot reach it. A parent with
+        // other files is the user's, and keeps its mode.
         let script: String =
             switch task {
-            case .create: #"chmod 700 /volumes && mkdir -p "$0" && chmod 777 "$0" && sync "$0" /volumes"#
-            case .delete: #"rm -rf "$0" && sync /volumes"#
+            case .create:
+                #"{ ls -A /volumes | grep -qvE '^(pvc-|lost.found)' || chmod 700 /volumes; } && "#
+                    + #"echo "$CLAIM" >"$0.claim" && mkdir -p "$0" && chmod 777 "$0""#
+                    + #" && sync "$0" "$0.claim" /volumes"#
+            case .delete:
+                #"grep -qF -e " $0 " -e " $0/" /proc/mounts; [ $? = 1 ] || "#
+                    + #"{ echo "something is mounted in the directory: unmount it"; exit 1; }; "#
+                    + #"rm -rf "$0" && rm -f "$0.claim" && sync /volumes"#
             }
+        // After a restore, only this tells whose data a newer directory has.
+        let claim = CoreV1.EnvVar {
+            $0.name = "CLAIM"
+            $0.value = volume.spec.claimRef.map { "\($0.namespace)/\($0.name)" } ?? ""
+        }
         return CoreV1.Container {
             $0.name = task.rawValue
             $0.image = Self.image
             $0.command = ["sh", "-c", script, "/volumes/\(volume.metadata.name)"]
+            $0.env = [claim]
             $0.terminationMessagePolicy = "FallbackToLogsOnError"
             $0.volumeMounts = [
                 CoreV1.VolumeMount {

@@ -143,7 +143,7 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
         detail = .volume(
             claim: claim.map { "\($0.namespace)/\($0.name)" } ?? "", claimUID: claim?.uid ?? "",
             isRetained: policy == "Retain")
-        if policy != "Retain" { exclusion = .lost(reason: "its reclaim policy was \(policy), so its data is gone") }
+        if policy != "Retain" { exclusion = .lost(reason: "its reclaim policy was \(policy), so its data may be gone") }
     }
 }
 
