@@ -162,6 +162,7 @@ targets += group(
         module("KubernetesViews", uses: "Wire", unoptimized),
         module("Kubernetes", uses: "KubernetesViews Wire"),
         module("APIErrors", uses: "Encodings Kubernetes Wire"),
+        module("SetupNodes", uses: "Kubernetes Wire"),
     ])
 
 // MARK: Strategies
@@ -241,8 +242,10 @@ targets += group(
         module(
             "Settle", uses: "APIClient APIErrors CommandSupport Kubernetes Logging Posix Timeouts Wire",
             onCallersExecutor),
+        module("SetupFiles", uses: "Posix", onCallersExecutor),
         module(
-            "SetupNetwork", uses: "APIClient APIErrors KubeClient Kubernetes Posix Timeouts Wire", onCallersExecutor),
+            "SetupNetwork", uses: "APIClient APIErrors KubeClient Kubernetes Posix SetupFiles SetupNodes Timeouts Wire",
+            onCallersExecutor),
     ])
 
 // MARK: Access
@@ -295,7 +298,7 @@ targets += group(
             "Registry",
             uses: """
                 APIErrors Authentication Authorization Caching CEL DequeModule Discovery Encodings Kubernetes
-                Monitoring PKI PodSecurity Store StoreCore Tables Threads Timeouts Validation Wire
+                Monitoring PKI PodSecurity SetupNodes Store StoreCore Tables Threads Timeouts Validation Wire
                 """, onCallersExecutor),
         module("Webhooks", uses: "KubeClient Registry Timeouts Transport"),
     ])
@@ -358,7 +361,8 @@ targets += group(
         module(
             "Controllers",
             uses: """
-                APIClient APIErrors Authentication Caching CEL Encodings Kubernetes Logging Monitoring PKI Wire
+                APIClient APIErrors Authentication Caching CEL Encodings Kubernetes Logging Monitoring PKI SetupNodes
+                Wire
                 """),
         module(
             "Backups",
@@ -366,7 +370,7 @@ targets += group(
                 CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire
                 """,
             onCallersExecutor),
-        module("Doctor", uses: "KubeClient Kubernetes PKI Transport Wire"),
+        module("Doctor", uses: "KubeClient Kubernetes PKI SetupNodes Transport Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
@@ -430,7 +434,7 @@ targets += directory(
             AuthorizationWebhooks Backups BuildInfo CNotices CommandSupport Console Controllers ControlPlane
             CStrategyTemplates Discovery Doctor Encodings Etcd Forwarding Joining KubeClient Kubernetes Logging
             Manifests Monitoring Moves NodesProgram OfflineValidation OpenIDConnect PKI PodSecurity Posix Registry Scheduler
-            SchedulerEngine Settle SetupNetwork SimulatedNodes Store StoreCore StrategyHost Transport
+            SchedulerEngine Settle SetupFiles SetupNetwork SetupNodes SimulatedNodes Store StoreCore StrategyHost Transport
             Validation Webhooks Wire WireProgram
             """, onCallersExecutor, linker: standalone))
 
@@ -613,6 +617,7 @@ targets += group(
                 """),
         tests("SeededRandomness", uses: "SeededRandomness"),
         tests("Settle", uses: "APIClient APIErrors CaseFiles FakeAPI Kubernetes Settle Wire", data: ["Cases"]),
+        tests("SetupFiles", uses: "Posix SetupFiles"),
         tests("SetupNetwork", uses: "Kubernetes SetupNetwork Wire"),
         tests(
             "SimulatedNodes",

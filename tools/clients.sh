@@ -13,7 +13,7 @@ python_requirements=$here/Tests/EndToEnd/requirements.txt
 
 # shellcheck disable=SC2034
 client_packages=(apt chromium debian-archive-keyring default-jdk-headless iproute2 libcurl4-openssl-dev libprotobuf-dev
-    nftables nghttp2-client protobuf-c-compiler protobuf-compiler python3-yaml)
+    iptables nftables nghttp2-client protobuf-c-compiler protobuf-compiler python3-yaml)
 
 # Without CI, the tests of a missing client are skipped.
 missing_client() { # name

@@ -21,6 +21,13 @@ VOLUMES = "/api/v1/persistentvolumes"
 SELECTED = "volume.kubernetes.io/selected-node"
 
 
+def granted(service):
+    types = [
+        condition["type"] for condition in service["status"].get("conditions", []) if condition["status"] == "True"
+    ]
+    return {int(name.split("/")[1].split("-")[0]) for name in types if name.startswith("ports.martlet.dev/")}
+
+
 class Cluster:
     def __init__(self, plane):
         self.plane = plane
@@ -50,6 +57,10 @@ class Cluster:
             NODES,
             {"metadata": metadata, "status": status | {"conditions": [{"type": "Ready", "status": ready}]}},
         )
+
+    def report_ports(self, node, ports, of_pods=""):
+        reported = {"martlet.dev/host-ports": ports, "martlet.dev/pod-ports": of_pods}
+        self.change(f"{NODES}/{node}", lambda stored: stored["metadata"]["annotations"].update(reported))
 
     def has_event(self, text):
         return any(text in event["message"] for event in self.items("/api/v1/events"))
@@ -199,6 +210,83 @@ def test_claims_that_name_no_usable_node(cluster):
     assert finding["status"] == "problem" and finding["message"].endswith(f"empty: {before} (default/before)")
 
 
+def test_a_claim_that_a_new_directory_cannot_serve_is_refused(cluster):
+    cluster.add_node("a")
+    cluster.add_class("fast", parameters={"path": "/mnt/ssd"})
+    cluster.claim("fast", storageClassName="fast")
+    cluster.claim("gold", "a", volumeAttributesClassName="gold")
+    cluster.claim("photos", "a", selector={"matchLabels": {"data": "photos"}})
+    for cause in ("takes no parameters", "has no volume attributes", "a claim with a selector"):
+        eventually(lambda cause=cause: cluster.has_event(cause))
+    assert not cluster.items(VOLUMES)
+    spec = {"storageClassName": "late", "capacity": {"storage": "1"}, "accessModes": ["ReadWriteOnce"]}
+    metadata = {"name": "photos", "labels": {"data": "photos"}}
+    cluster.send("POST", VOLUMES, {"metadata": metadata, "spec": spec | {"hostPath": {"path": "/srv/photos"}}})
+    eventually(lambda: SELECTED not in cluster.plane.get(f"{CLAIMS}/photos")["metadata"].get("annotations", {}))
+
+
+def test_a_port_stays_granted_while_it_is_not_served(cluster):
+    cluster.add_node("a")
+    cluster.expose("ingress", 80, 443)
+    eventually(lambda: cluster.addresses("ingress"))
+    cluster.expose("waiting", 80)
+    cluster.expose("pinned", 80, loadBalancerIP="192.0.2.1")
+    cluster.report_ports("a", "443/TCP")
+    eventually(lambda: not cluster.addresses("ingress"))
+    # A later pod displaces nobody.
+    cluster.report_ports("a", "443/TCP", of_pods="443/TCP")
+    eventually(lambda: cluster.addresses("ingress"))
+    for address, served in (("192.0.2.99", []), ("192.0.2.1", ["192.0.2.1"]), ("", ["192.0.2.1"])):
+        cluster.change(f"{SERVICES}/ingress", lambda stored, new=address: stored["spec"].update(loadBalancerIP=new))
+        eventually(lambda served=served: cluster.addresses("ingress") == served)
+    assert cluster.addresses("waiting") == cluster.addresses("pinned") == []
+
+
+def test_earlier_pods_and_external_ips_keep_their_ports_and_later_ones_get_none(cluster):
+    for number, name in enumerate("abcd", 1):
+        cluster.add_node(name, f"192.0.2.{number}", ports="5432/TCP")
+    cluster.report_ports("b", "80/TCP", of_pods="80/TCP")
+    cluster.expose("earlier", 80, type="ClusterIP", externalIPs=["192.0.2.3"])
+    cluster.expose("probe", 80, loadBalancerIP="192.0.2.2")
+    eventually(lambda: cluster.has_event("in use by a pod on node b"))
+    cluster.send("DELETE", f"{SERVICES}/probe")
+    cluster.expose("web", 80)
+    eventually(lambda: cluster.addresses("web") == ["192.0.2.1", "192.0.2.4"])
+    for port in (80, 22, 5432):
+        later = {"metadata": {"name": "later"}, "spec": {"ports": [{"port": port}], "externalIPs": ["192.0.2.1"]}}
+        status, answer = ask(connect(cluster.plane), "POST", SERVICES, later)
+        assert status == 422 and f"has port {port}/TCP at 192.0.2.1" in answer["message"]
+    cluster.expose("elsewhere", 80, 22, type="ClusterIP", externalIPs=["198.51.100.1"])
+    cluster.report_ports("b", "")
+    eventually(lambda: cluster.addresses("web") == ["192.0.2.1", "192.0.2.2", "192.0.2.4"])
+
+
+def test_the_assignments_of_an_earlier_version_become_grants(cluster):
+    flags = cluster.plane.flags
+
+    def restart(*more):
+        assert cluster.plane.stop() == 0
+        cluster.plane.flags = [*flags, *more]
+        cluster.plane.start()
+
+    restart("--disable=controllers")
+    cluster.add_node("a", ports="443/TCP")
+    cluster.expose("older", 80)
+    cluster.expose("served", 80, 443)
+    ingress = {"ip": "192.0.2.1", "ports": [{"port": port, "protocol": "TCP"} for port in (80, 443)]}
+    mark = {"type": "martlet.dev/NodeAddresses", "status": "True", "reason": "Assigned"}
+    status = {
+        "loadBalancer": {"ingress": [ingress]},
+        "conditions": [mark | {"lastTransitionTime": "2026-01-01T00:00:00Z"}],
+    }
+    cluster.change(f"{SERVICES}/served/status", lambda stored: stored.update(status=status))
+    restart()
+    eventually(lambda: granted(cluster.plane.get(f"{SERVICES}/served")) == {80, 443})
+    cluster.report_ports("a", "")
+    eventually(lambda: cluster.addresses("served"))
+    assert cluster.addresses("older") == []
+
+
 def test_a_service_gets_the_nodes_at_which_its_ports_are_free(cluster):
     cluster.add_node("a", "192.0.2.1")
     cluster.add_node("b", "192.0.2.2", ports="53/UDP,443/TCP")
@@ -212,9 +300,12 @@ def test_a_service_gets_the_nodes_at_which_its_ports_are_free(cluster):
         eventually(lambda port=port: cluster.has_event(f"port {port}/TCP is in use"))
         assert cluster.addresses(f"taken-{port}") == []
 
-    # An edit takes no port from another Service, and frees its own.
+    # An edit takes no port from another Service, and frees only the ports that it drops.
     cluster.change(f"{SERVICES}/web", lambda stored: stored["spec"]["ports"].append({"name": "tls", "port": 443}))
-    eventually(lambda: cluster.addresses("web") == [] and cluster.addresses("taken-80"))
+    eventually(lambda: cluster.addresses("web") == [])
+    assert granted(cluster.plane.get(f"{SERVICES}/web")) == {80}
+    cluster.change(f"{SERVICES}/web", lambda stored: stored["spec"]["ports"][0].update(port=79))
+    eventually(lambda: cluster.addresses("taken-80"))
     assert cluster.addresses("tls") == ["192.0.2.1"]
 
     for number in (1, 2):
@@ -254,6 +345,8 @@ def test_only_its_own_addresses_are_changed(cluster):
 def test_no_port_is_given_twice_and_no_free_one_is_withheld(cluster, seed):
     chance = random.Random(seed)
     nodes = {}
+    # The ports that each Service was seen to serve, and has not dropped since.
+    kept = {}
 
     def ports():
         return chance.sample([22, 80, 81, 82, 83, 84], chance.randint(1, 2))
@@ -263,11 +356,14 @@ def test_no_port_is_given_twice_and_no_free_one_is_withheld(cluster, seed):
             item["metadata"]["name"]: item for item in cluster.items(SERVICES) if item["spec"]["type"] == "LoadBalancer"
         }
         given = {name: item["status"]["loadBalancer"].get("ingress", []) for name, item in wanted.items()}
+        grants = {name: granted(item) for name, item in wanted.items()}
         wanted = {name: {port["port"] for port in item["spec"]["ports"]} for name, item in wanted.items()}
         for name, own in wanted.items():
-            held = {22}.union(*(wanted[other] for other in wanted if other != name and given[other]))
+            held = {22}.union(*(grants[other] for other in wanted if other != name))
+            assert (own if given[name] else kept.get(name, set())) <= grants[name] <= own - held, (name, grants, kept)
             free = sorted(address for address, taken in nodes.items() if not own & (held | taken))
             assert sorted(entry["ip"] for entry in given[name]) == free, (name, wanted, given, nodes)
+        kept.update({name: own for name, own in wanted.items() if given[name]})
         return True
 
     services = set()
@@ -284,9 +380,11 @@ def test_no_port_is_given_twice_and_no_free_one_is_withheld(cluster, seed):
             cluster.expose(name, *ports())
         elif chance.random() < 0.5:
             services.remove(name)
+            kept.pop(name, None)
             cluster.send("DELETE", f"{SERVICES}/{name}")
         else:
             edited = [{"name": f"p{port}", "port": port} for port in ports()]
+            kept[name] = kept.get(name, set()) & {port["port"] for port in edited}
             cluster.change(f"{SERVICES}/{name}", lambda stored, new=edited: stored["spec"].update(ports=new))
         if step % 6 == 5:
             eventually(is_settled)

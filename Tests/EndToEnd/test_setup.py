@@ -96,6 +96,13 @@ HOST_PORT = json.dumps(
         }
     }
 )
+UPLINK = """
+ip link add uplink type veth peer name nowhere
+ip link set nowhere up
+ip link set uplink up
+ip address add 198.51.100.15/24 dev uplink
+ip route replace default via 198.51.100.2
+"""
 #: Like dockerd, it starts slowly, and sets the policy only if forwarding is off.
 DOCKER = """
 [Service]
@@ -278,7 +285,8 @@ def check_volume(machine, starts):
     """A container without root has added a line at each start."""
     log = eventually(lambda: kubectl(machine, "exec", "-n=data", "store-0", "--", "cat", "/data/log"))
     assert log.split() == ["started"] * starts
-    (volume,) = (machine.root / "var/lib/martlet-volumes").iterdir()
+    volume, claim = sorted((machine.root / "var/lib/martlet-volumes").iterdir())
+    assert (claim.name, claim.read_text()) == (f"{volume.name}.claim", "data/files-store-0\n")
     assert volume.name == field(machine, ".spec.volumeName", "-n=data", "pvc/files-store-0")
     assert volume.parent.stat().st_mode & 0o777 == 0o700
 
@@ -287,6 +295,7 @@ def check_import(machine):
     machine.write_images(machine.root / "tmp/own.tar", [], {"own:1": []})
     machine("gzip", "-1", "/tmp/own.tar")
     assert machine("martlet", "setup", "--import", "/tmp/own.tar.gz") == "docker.io/library/own:1\n"
+    assert machine("sh", "-c", "cat /tmp/own.tar.gz | martlet setup --import -") == "docker.io/library/own:1\n"
     listed = machine(*IMAGES, "list").splitlines()
     for image in ("docker.io/library/own:1", BUSYBOX):
         assert any(line.startswith(f"{image} ") and "pinned=pinned" in line for line in listed)
@@ -315,7 +324,22 @@ def check_load_balancer(machine, subnet):
         "8099/TCP is in use",
     ):
         eventually(lambda cause=cause: cause in kubectl(machine, "get", "events"))
+    check_later_pods(machine, subnet)
     kubectl(machine, "delete", "services", "again", "ssh", "host-port")
+
+
+def check_later_pods(machine, subnet):
+    """Neither a host port nor the host's network takes port 80 from its Service."""
+    on_host = json.loads(HOST_PORT)
+    on_host["spec"]["hostNetwork"] = True
+    on_host["spec"]["containers"][0]["ports"] = []
+    for name, pod in (("mapped", HOST_PORT.replace("8099", "80")), ("on-host", json.dumps(on_host))):
+        kubectl(machine, "run", name, f"--image={BUSYBOX}", "-n=kube-system", f"--overrides={pod}")
+    eventually(lambda: machine("ss", "-Hlnt", "sport", "80") and "--dports 80 " in machine("iptables-save"))
+    machine("bash", "/usr/share/martlet/setup/prepare-node", "10.244.0.0/16")
+    assert "80/TCP" in field(machine, r".metadata.annotations.martlet\.dev/pod-ports", "node/one").split(",")
+    assert eventually(lambda: fetch(subnet, f"http://{FIRST}")).startswith("web-")
+    kubectl(machine, "delete", "pods", "-n=kube-system", "mapped", "on-host", "--wait=false")
 
 
 def join(machine, second):
@@ -327,6 +351,7 @@ def join(machine, second):
     assert "has a cluster of its own" in refusal(machine, *command)
     assert not (second.root / "var/lib/martlet-node").exists()
     assert "The node two is ready" in second(*command, "--yes")
+    assert field(machine, ".status.addresses[0].address", "node/two") == SECOND
 
 
 def check_pods_talk(machine, subnet):
@@ -351,6 +376,8 @@ def check_second_node(machine, second, subnet):
     second.boot(SECOND)
     subnet.connect(second)
     second("ip", "link", "set", "eth0", "mtu", "1442")
+    # As with Vagrant, the default route is on another interface.
+    second("sh", "-ec", UPLINK)
     second("dpkg", "--install", "/opt/martlet.deb")
     before = footprint(second)
     join(machine, second)
@@ -405,13 +432,17 @@ def check_patch_release(machine):
     words = ("env", "MARTLET_KUBERNETES_MIRROR=file:///opt/mirror", "martlet", "setup", "--yes")
     proxy = (".spec.template.spec.containers[0].image", "-n=kube-system", "daemonset/kube-proxy")
     image = field(machine, *proxy)
+    kubectl(machine, "cordon", "one")
     done = machine.run(*words)
     assert done.returncode == 0 and "keeping kube-proxy" in done.stderr and field(machine, *proxy) == image, done
+    assert "The cluster is ready" in done.stdout
+    kubectl(machine, "delete", "pods", "-n=kube-system", "-l=k8s-app=kube-dns")
     eventually(lambda: field(machine, ".status.nodeInfo.kubeletVersion", "node/one") == new)
     machine(*IMAGES, "tag", image, image.replace(old, new))
     shutil.rmtree(release.parent)
     done = machine.run(*words)
     assert done.returncode == 0 and f"keeping the kubelet {new}" in done.stderr, done
+    assert "not checked: CoreDNS cannot run until you uncordon one" in done.stdout
     assert field(machine, *proxy).endswith(new)
 
 

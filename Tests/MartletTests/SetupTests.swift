@@ -67,6 +67,12 @@ struct SetupTests {
         #expect(!settings([name: "1"], Self.running).flags.contains("--node-load-balancers"))
     }
 
+    @Test func advertisesTheAddressOfItsNode() {
+        let records = SetupRecords(nodeAddress: "192.0.2.1")
+        #expect(settings([:], records).flags.contains("192.0.2.1"))
+        #expect(!settings(["advertise-address": "192.0.2.2"], records).flags.contains("--advertise-address"))
+    }
+
     private static let token = "--token=abcdef.0123456789abcdef"
     private static let hash = "--discovery-token-ca-cert-hash=sha256:" + String(repeating: "A", count: 64)
 
@@ -79,7 +85,8 @@ struct SetupTests {
         ["--join=a:1"], ["--join=a:1", token], ["--join=a:1", hash], ["--join=a b", token, hash], [token], [hash],
         ["--join=a:1", "--token=x\"", hash], ["--join=a:1", token, hash + "0"],
         ["--join=a:1", token, hash, "--remove"],
-        ["--import=/missing"], ["--import=/etc/passwd", "--remove"], ["--delete-data"],
+        ["--import=/missing"], ["--import=/etc/passwd", "--remove"], ["--delete-data"], ["--node-ip=eth1"],
+        ["--node-ip=127.0.0.1"], ["--node-ip=2001:db8::1"], ["--node-ip=192.0.2.1", "--remove"],
     ])
     func rejects(_ words: [String]) {
         #expect(throws: SettingError.self) { try SetupCommand.parse(words).scriptArguments() }

@@ -75,7 +75,7 @@ struct PodNetworkTests {
         (["FORWARD -j own", "FORWARD -j DROP", "own -j LOG", "own -j REJECT"], 1),
         (["FORWARD -j own", "own -m addrtype --dst-type LOCAL -j RETURN", "own -j DROP"], 2),
         (["FORWARD -j ufw-before-forward", "FORWARD -j ufw-after-forward", "FORWARD -j ufw-reject-forward"], 2),
-        (["FORWARD -j a", "a -j a"], 2),
+        (["FORWARD -j a", "a -j a"], 2), (["FORWARD", "FORWARD -p icmp -j DROP", "FORWARD -j DROP"], 3),
     ])
     func followsSpecificRulesAndPrecedesTheFinalOne(rules: [String], place: Int) {
         func changes(_ rules: [String]) -> [String] {
@@ -88,6 +88,46 @@ struct PodNetworkTests {
         #expect(changes(repaired).isEmpty)
         #expect(
             changes(repaired + ["FORWARD -j M"]) == ["-D FORWARD -j M", "-D FORWARD -j M", "-I FORWARD \(place) -j M"])
+    }
+
+    @Test func returnsWhatALaterRuleDenies() {
+        let rules = [
+            "FORWARD -j M", "FORWARD -j own", #"own -d 192.0.2.9/32 -m comment --comment "a b" -j DROP"#,
+            "own -m recent --update -j DROP", "own -i eth1 -j logged", "own -j REJECT", "logged -j DROP",
+        ]
+        let table = FirewallTable(name: "filter", lines: rules.map { "-A \($0)" })
+        #expect(
+            table.changes(filling: "M", with: ["-j ACCEPT"], from: "FORWARD", moves: true) == [
+                ":M - [0:0]", "-A M -d 192.0.2.9/32 -j RETURN", "-A M -i eth1 -j RETURN", "-A M -j ACCEPT",
+            ])
+    }
+
+    @Test(arguments: [
+        [], ["# Table `filter' is incompatible, use 'nft' tool."], ["*filter", "-A INPUT -j LOG"], ["*nat", "COMMIT"],
+        ["*filter", "[unsupported revision]", "COMMIT"],
+    ])
+    func takesNoIncompleteTableForEmpty(saved: [String]) {
+        #expect(FirewallTable(name: "filter", saved: saved) == nil)
+    }
+
+    @Test func keepsTheHostPortsOfPodman() {
+        func rule(_ network: String) -> String {
+            #"CNI-HOSTPORT-DNAT -m comment --comment "dnat name: \"\#(network)\" id: \"1\"" -j CNI-DN-\#(network)"#
+        }
+        let own: [String] = ["-A OUTPUT -j CNI-HOSTPORT-DNAT", "-A " + rule("martlet")]
+        #expect(FirewallTable(name: "nat", lines: own).removal.contains("-X CNI-HOSTPORT-DNAT"))
+        #expect(
+            FirewallTable(name: "nat", lines: own + ["-A " + rule("podman")]).removal == [
+                "-D " + rule("martlet"), "-F CNI-DN-martlet", "-X CNI-DN-martlet",
+            ])
+    }
+
+    @Test func tellsTheSocketsOfPodsFromThoseOfTheMachine() throws {
+        let lines = [(80, 7), (443, 7), (443, 8)].map { #"tcp LISTEN 0 1 *:\#($0) *:* users:(("a",pid=\#($1),fd=3))"# }
+        let ports = HostPorts(
+            sockets: try lines.map { try HostPorts.Socket(line: $0) }, sshSettings: [], attachments: [],
+            podProcesses: [7])
+        #expect(ports.taken(at: [], earlier: []).byPods == "80/TCP")
     }
 
     @Test func replacesTheMasqueradingOfSinglePods() throws {
@@ -106,10 +146,12 @@ struct PodNetworkTests {
         let record =
             #"{"containerId": "c1", "capabilityArgs": {"portMappings": [{"HostPort": 514, "Protocol": "udp"}]}}"#
         let ports = HostPorts(
-            sockets: sockets, sshSettings: ["#Port 22", "port\t2222"],
+            sockets: try sockets.map { try HostPorts.Socket(line: $0) }, sshSettings: ["#Port 22", "port\t2222"],
             attachments: [HostPorts.Attachment(record: try Value(json: Array(record.utf8)))])
-        #expect(
-            ports.taken(at: IPAddress("192.0.2.10")) == "68/UDP,80/TCP,514/UDP,2222/TCP,8080/TCP,9000/TCP,40000/TCP")
+        let taken = ports.taken(at: ["192.0.2.10"], earlier: [])
+        #expect(taken.all == "68/UDP,80/TCP,514/UDP,2222/TCP,8080/TCP,9000/TCP,40000/TCP")
+        #expect(taken.byPods == "514/UDP")
+        #expect(ports.taken(at: ["192.0.2.10"], earlier: Set(ports.unconfirmed)).all == taken.all + ",45000/UDP")
         #expect(ports.repairs(ofNAT: FirewallTable(name: "nat", lines: [])).count == 1)
         #expect(
             ports.repairs(ofNAT: FirewallTable(name: "nat", lines: ["-A CNI-HOSTPORT-DNAT --comment c1 -j X"])).isEmpty)

@@ -11,7 +11,7 @@ is_listening() { # port
     grep -qsE "^ *[0-9]+: [0-9A-F]+:$(printf %04X "$1") [0-9A-F:]+ 0A " /proc/net/tcp /proc/net/tcp6
 }
 
-has_files() { [ -d "$1" ] && [ -n "$(find "$1/" ! -type d -print -quit)" ]; }
+has_files() { [ -e "$1" ] && [ -n "$(find -H "$1" ! -type d -print -quit 2>&1)" ]; }
 
 # Prints the space that the kubelet keeps free by evicting pods, and the disk's size, in MiB.
 disk_reserve() {
@@ -21,7 +21,7 @@ disk_reserve() {
 }
 
 check_system() {
-    local controller type resolvers=/etc/resolv.conf flags='boot with'
+    local controller type path resolvers=/etc/resolv.conf flags='boot with'
     [ ! -e /boot/firmware/cmdline.txt ] || flags='reboot after you have appended to /boot/firmware/cmdline.txt:'
     for controller in cpu cpuset memory pids; do
         if has_cgroup_v2; then grep -qw "$controller" /sys/fs/cgroup/cgroup.controllers
@@ -42,12 +42,16 @@ check_system() {
     ! systemctl is-active --quiet systemd-resolved || resolvers=/run/systemd/resolve/resolv.conf
     awk '$1 == "nameserver" { if ($2 ~ /^(127\.|::1$)/) own = 1; else other = 1 } END { exit own || !other }' "$resolvers" \
         || problem "CoreDNS needs name servers that are not on loopback: list only such servers in $resolvers"
+    for path in /var/lib/kubelet "$volumes" "$state" "$data"; do
+        [[ -d $path || (! -e $path && ! -L $path) ]] || problem "$path does not lead to a directory: mount its disk, or remove it"
+    done
+    read_plan "$martlet" setup-step check
     [[ $martlet =~ ^/(usr|opt)/[A-Za-z0-9_./+-]+$ ]] \
         || problem "a service cannot run $martlet: install Martlet in /usr/local or /opt"
 }
 
 check_other_clusters() {
-    local unit path reserve remedy="remove that cluster, or use another machine"
+    local unit path paths reserve remedy="remove that cluster, or use another machine"
     for unit in kubelet k3s k3s-agent k0scontroller k0sworker rke2-server rke2-agent snap.microk8s.daemon-kubelite; do
         ! has_unit "$unit.service" || problem "$unit.service belongs to another cluster: $remedy"
     done
@@ -56,7 +60,10 @@ check_other_clusters() {
     done
     # A removal keeps the user's static pods.
     [ -d "$kept" ] || for path in /etc/kubernetes/manifests/*; do problem "$path belongs to another cluster: $remedy"; done
-    ! has_files /var/lib/kubelet || problem "/var/lib/kubelet has files of another cluster: $remedy"
+    find_kubelet_files
+    for path in "${paths[@]}"; do
+        ! has_files "$path" || { problem "/var/lib/kubelet has files of another cluster: $remedy" && break; }
+    done
     for path in /etc/cni/net.d/*.{conf,conflist,json}; do
         [[ $path > $cni_file ]] || problem "$path configures another pod network: remove it"
     done
@@ -87,10 +94,30 @@ discover_cluster() {
         --own-ca /etc/kubernetes/pki/ca.crt
 }
 
+# A node keeps its name while its volumes or its own cluster refer to it.
+choose_name() {
+    local paths host
+    host=$(uname -n | tr '[:upper:]' '[:lower:]')
+    node=$(recall "$kept/node")
+    find_volumes
+    [[ -n $node && (-d $changes || ${#paths[@]} != 0 || (-z $join && -e $kubeconfig)) ]] || node=$host
+    [[ $node = "$host" || -d $changes ]] \
+        || echo "The node keeps the name $node, to which its data is tied, until martlet setup --remove --delete-data." >&2
+}
+
+# Sets `address`, unless the kubelet chooses it.
+choose_address() {
+    address=${node_ip:-$(recall "$changes/node-ip")}
+    if [ -n "$address" ]; then
+        [ -n "$(ip -4 -oneline address show to "$address/32")" ] \
+            || problem "this machine does not have the address $address: pass one of its addresses to --node-ip"
+    elif [[ -n $server && (-n $join || -e $changes/follows-route) ]]; then address=$(source_address "$server")
+    fi
+}
+
 # Sets `node`, `pods`, and `server` for a further node. `services` is empty if the range of existing data is not known yet.
 choose_settings() {
-    node=$(recall "$kept/node")
-    node=${node:-$(uname -n | tr '[:upper:]' '[:lower:]')}
+    choose_name
     [[ $node =~ ^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$ ]] \
         || problem "$node cannot be a node's name: use a host name of letters, digits and dashes"
     server=$(recall "$server_record") pods=$(recall "$changes/pods") services=''
@@ -131,7 +158,7 @@ check_machine() {
         || fail "martlet setup needs Debian or Ubuntu with systemd: on other systems, follow docs/nodes.md"
     check_system
     [ -d "$changes" ] || check_other_clusters
-    ! command -v ip >/dev/null || choose_settings
+    ! command -v ip >/dev/null || { choose_settings; choose_address; }
     [ -z "$from" ] || check_directory
     [ ${#problems[@]} = 0 ] || fail "$(printf '%s\n' "${problems[@]}" "nothing was changed")"
 }

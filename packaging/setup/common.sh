@@ -21,6 +21,9 @@ kept=$state/kept
 changes=$state/changes
 # On a node that has joined another machine's cluster, it has the address of that machine.
 server_record=$changes/server
+# The kubelet's --node-ip, unless it chooses the address.
+address_file=$changes/kubelet.env
+check_manifest=/etc/kubernetes/manifests/martlet-setup-check.yaml
 units=/etc/systemd/system
 service_flags=$units/martlet.service.d/setup.conf
 # containerd takes the first file by name: a network plugin's comes before this one, and Podman's after it.
@@ -38,7 +41,7 @@ quietly() { # command...
     output=$("$@" 2>&1 </dev/null) || { printf '%s\n' "$output" >&2; return 1; }
 }
 
-# Replaces a file with standard input. A power loss leaves the old or the new one.
+# Replaces one of setup's own files with standard input. A power loss leaves the old or the new one.
 put() { # path [mode]
     local new
     new=$(dirname "$1")/.martlet-new
@@ -62,11 +65,19 @@ is_in_container() { systemd-detect-virt --container --quiet; }
 
 service_step() { "$martlet" setup-step "$1" --config "$config" --data-dir "$data" --state "$state"; } # step
 
-# Makes the endpoint's name resolve to these addresses. Writes in place, because /etc/hosts may be a mount point.
-set_endpoint_addresses() { # address...
-    local address lines suffix=" $endpoint # martlet setup"
-    lines=$(sed "/$suffix\$/d" /etc/hosts && for address in "$@"; do echo "$address$suffix"; done)
-    [ "$lines" != "$(cat /etc/hosts)" ] || return 0
-    printf '%s\n' "$lines" >/etc/hosts
-    sync /etc/hosts
+# Deletes files and directories, unless something is mounted there. Follows no link at or below them.
+delete() { [ $# = 0 ] || "$martlet" setup-step delete -- "$@"; } # path...
+
+# Sets `paths` to what the kubelet and kubeadm have in the kubelet's directory. The user may have other files there.
+find_kubelet_files() {
+    paths=(/var/lib/kubelet/{pods,plugins,plugins_registry,pod-resources,device-plugins,checkpoints,image_manager,pki}
+        /var/lib/kubelet/{config.yaml,instance-config.yaml,kubeadm-flags.env,*_manager_state,*_pods_state})
+}
+
+# Sets `paths` to the volumes' directories, and the files that name their claims.
+find_volumes() { paths=("$volumes"/pvc-????????-????-????-????-????????????{,.claim}); }
+
+# Prints the address from which this machine reaches another one; nothing without a route, or for loopback.
+source_address() { # address
+    [[ ! $(ip -4 -oneline route get "$1" 2>&1) =~ \ src\ ([0-9.]+) || ${BASH_REMATCH[1]} = 127.* ]] || echo "${BASH_REMATCH[1]}"
 }

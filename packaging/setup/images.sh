@@ -27,11 +27,11 @@ check_images() {
 }
 
 # Prints the images' names. They are pinned, because no registry may have them when the kubelet needs space.
-import_images() { # archive
+import_images() { # archive [name-for-errors]
     local index all image
-    index=$(archive_index "$1") || fail "$1 is truncated or is not an image archive: create it with docker save"
+    index=$(archive_index "$1") || fail "${2:-$1} is truncated or is not an image archive: create it with docker save"
     (set -o pipefail && gzip --decompress --stdout --force "$1" | images import - >/dev/null) \
-        || fail "containerd cannot import $1: replace it with an OCI or Docker archive"
+        || fail "containerd cannot import ${2:-$1}: replace it with an OCI or Docker archive"
     all=$(images list --quiet)
     for image in $all; do
         # Docker omits these prefixes.
@@ -43,11 +43,19 @@ import_images() { # archive
 }
 
 import_own_images() { # archive
-    local names
+    local names file=$1
     systemctl is-active --quiet martlet-containerd || fail "martlet-containerd.service is not running: run martlet setup"
     [ -z "$dry_run" ] || { echo "martlet setup --import will add the images of $1 to this node." && return; }
     say "importing $1"
-    names=$(import_images "$1")
+    # The archive is read several times. The copy of a pipe has no name, and so ends with this process.
+    if [ ! -f "$1" ]; then
+        file=$(mktemp --tmpdir="$state")
+        exec 7<"$file"
+        rm "$file"
+        file=/proc/$$/fd/7
+        cat "$1" >"$file"
+    fi
+    names=$(import_images "$file" "$1")
     [ -n "$names" ] || fail "the images in $1 have no names: create it with docker save NAME:TAG"
     printf '%s\n' "$names"
     ! grep -q ':latest$' <<<"$names" || echo "A container with the tag latest needs imagePullPolicy: IfNotPresent." >&2

@@ -9,6 +9,7 @@ describe_installation() {
     if [ -n "$server" ]; then echo "martlet setup makes this machine the node $node of the cluster at $server. It will:"
     else echo "martlet setup makes this machine a cluster with the node $node. It will:"
     fi
+    echo "  give the node ${address:+the address }${address:-the address of its host name or default route} (--node-ip sets another one)"
     [ ${#packages[@]} = 0 ] || echo "  install the packages ${packages[*]}"
     cat <<END
   put kubelet, kubeadm and kubectl from ${from:-$mirror} into $binaries, and link kubectl if there is none
@@ -25,9 +26,15 @@ END
 }
 
 record_start() {
-    remember "$kept/node" "$node"
+    local directory found=()
+    put "$kept/node" <<<"$node"
+    if [ ! -d "$changes" ]; then
+        for directory in "${shared_directories[@]}"; do [ ! -d "$directory" ] || found+=("$directory"); done
+        printf '%s\n' "${found[@]}" | put "$kept/found-directories"
+    fi
     remember "$changes/ip_forward" "$(cat /proc/sys/net/ipv4/ip_forward)"
     remember "$changes/route_localnet" "$(cat /proc/sys/net/ipv4/conf/all/route_localnet)"
+    [ -z "$node_ip" ] || put "$changes/node-ip" <<<"$node_ip"
 }
 
 install_packages() {
@@ -43,6 +50,9 @@ install_packages() {
     quietly apt-get install --yes --no-install-recommends --no-remove -o DPkg::Lock::Timeout=300 "${packages[@]}"
     # Nobody uses the instance that the new package has started.
     [[ " ${packages[*]} " != *" containerd "* ]] || quietly systemctl disable --now containerd
+    # Without iptables, the checks could not read the firewall.
+    read_plan "$martlet" setup-step check
+    [ ${#problems[@]} = 0 ] || fail "$(printf '%s\n' "${problems[@]}")"
 }
 
 fetch() { curl --fail --silent --show-error --location --connect-timeout 30 --speed-time 60 "$@"; }
@@ -90,7 +100,7 @@ install_binaries() {
     fi
     # kubeadm is the last, and so has the version of a complete set.
     [ -z "$source" ] || for name in kubelet kubectl kubeadm; do put "$binaries/$name" 755 <"$source/$name"; done
-    rm -rf "$state/downloads"
+    delete "$state/downloads"
     type -P kubectl >/dev/null || add_link "$binaries/kubectl" /usr/local/bin/kubectl
     # Network plugins expect this directory.
     for name in /usr/lib/cni/*; do add_link "$name" "/opt/cni/bin/${name##*/}"; done
@@ -105,12 +115,9 @@ start_service() { # unit
     fail "$1 did not start: see journalctl -u $1"
 }
 
-start_containerd() {
-    local archive pause
-    say "starting containerd"
-    pause=$(kubeadm config images list --kubernetes-version "$version" | grep /pause:)
-    put "$settings/containerd.toml" <<END
-# martlet setup writes this file. Registries are configured in $settings/registries/HOST/hosts.toml.
+containerd_settings() { # pause-image
+    cat <<END
+# martlet setup writes this file until you edit it. Registries are configured in $settings/registries/HOST/hosts.toml.
 version = 2
 root = "$state/containerd"
 state = "$runtime/containerd"
@@ -118,7 +125,7 @@ disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.nri.v1.nri"]
 [grpc]
 address = "$socket"
 [plugins."io.containerd.grpc.v1.cri"]
-sandbox_image = "$pause"
+sandbox_image = "$1"
 restrict_oom_score_adj = true
 [plugins."io.containerd.grpc.v1.cri".registry]
 config_path = "$settings/registries"
@@ -131,6 +138,21 @@ runtime_type = "io.containerd.runc.v2"
 SystemdCgroup = true
 Root = "$runtime/runc"
 END
+}
+
+has_edited_containerd() {
+    local varying='^(# martlet setup |sandbox_image = "registry.k8s.io/pause:)'
+    [[ -e $settings/containerd.toml && $(grep -vE "$varying" "$settings/containerd.toml") \
+        != "$(containerd_settings registry.k8s.io/pause: | grep -vE "$varying")" ]]
+}
+
+start_containerd() {
+    local archive pause
+    say "starting containerd"
+    pause=$(kubeadm config images list --kubernetes-version "$version" | grep /pause:)
+    if has_edited_containerd; then say "keeping your $settings/containerd.toml: this version's sandbox_image is $pause"
+    else containerd_settings "$pause" | put "$settings/containerd.toml"
+    fi
     put "$units/martlet-containerd.service" <<END
 [Unit]
 Description=containerd for the node of martlet setup
@@ -163,7 +185,7 @@ END
 join_cluster() { # endpoint token hash...
     local list ignored=Swap
     systemctl stop kubelet
-    rm -rf /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt} /var/lib/kubelet/pki "$changes/nodes"
+    delete /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt} /var/lib/kubelet/pki "$changes/nodes"
     # kubeadm rejects cgroup v1, and finds no kernel configuration in a container.
     has_cgroup_v2 && ! is_in_container || ignored+=", SystemVerification"
     list=$(printf '"%s",' "${@:3}")
@@ -231,8 +253,9 @@ StartLimitIntervalSec=0
 
 [Service]
 EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
+EnvironmentFile=-$address_file
 ExecStartPre=/bin/bash $share/prepare-node $pods
-ExecStart=$binaries/kubelet \$KUBELET_KUBEADM_ARGS --hostname-override=$node \\
+ExecStart=$binaries/kubelet \$KUBELET_KUBEADM_ARGS \$NODE_IP --hostname-override=$node \\
     --config=/var/lib/kubelet/config.yaml --config-dir=$settings/kubelet.conf.d \\
     --kubeconfig=$kubelet_kubeconfig --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf
 Restart=always
@@ -261,8 +284,11 @@ has_pod_network() { /bin/bash "$share/prepare-node" "$pods" && grep -qE "^$node 
 network_obstacle() { echo "the node has no pod CIDR"; }
 
 start_pod_network() {
+    local found
     await 120 network_obstacle has_pod_network \
         || fail "the node $node has no pod CIDR: see journalctl -u martlet-network, and the server's log"
+    found=$(kubectl get node "$node" -o jsonpath='{.metadata.annotations.martlet\.dev/setup-problems}')
+    [ -z "$found" ] || say "the node reports: $found"
 }
 
 # Prints what the check is waiting for.
@@ -281,21 +307,65 @@ reaches_service() { # namespace name port
     address=$(kubectl -n "$1" get service "$2" -o jsonpath='{.spec.clusterIP}') && timeout 3 bash -c ": </dev/tcp/$address/$3"
 }
 
-dns_obstacle() { echo "CoreDNS does not respond"; }
+dns_obstacle() { echo "the pod gets no response from CoreDNS"; }
 
-# The kubelet's credentials cannot create a pod, so the node itself connects to Services.
+# The check's pod would be rejected, or as a static pod evict another one.
+is_full() {
+    local running
+    running=$(kubectl get pods --all-namespaces -o name \
+        --field-selector "spec.nodeName=$node,status.phase!=Succeeded,status.phase!=Failed" | wc -l) \
+        || fail "the node's pods cannot be listed"
+    [ "$running" -ge "$(kubectl get node "$node" -o jsonpath='{.status.allocatable.pods}')" ]
+}
+
+# The kubelet's credentials cannot create a pod. A static pod needs none, and ignores a cordon and taints.
+resolves_in_pod() {
+    local results
+    results=$(mktemp -d "$runtime/check.XXXXXX")
+    say "waiting for a pod to resolve a name"
+    put "$check_manifest" <<END
+apiVersion: v1
+kind: Pod
+metadata: {name: martlet-setup-check, namespace: kube-system}
+spec:
+  restartPolicy: OnFailure
+  terminationGracePeriodSeconds: 1
+  tolerations: [{operator: Exists}]
+  volumes: [{name: results, hostPath: {path: "$results", type: Directory}}]
+  containers:
+  - name: check
+    image: "$check_image"
+    volumeMounts: [{name: results, mountPath: /results}]
+    command:
+    - sh
+    - -c
+    - |
+      touch /results/started
+      # The second search domain is that of all Services.
+      set -- \`grep ^search /etc/resolv.conf\`
+      until timeout 3 nslookup -type=a "kubernetes.default.\$3." | grep ^Name:; do sleep 0.5; done
+      touch /results/resolved
+END
+    await "$check_seconds" obstacles test -e "$results/started" \
+        || fail "the pod of $check_manifest has not started: see journalctl -u kubelet"
+    await 120 dns_obstacle test -e "$results/resolved"
+}
+
 check_further_node() {
     local unrouted
     say "waiting for the node to reach the cluster's Services"
     await "$check_seconds" obstacles is_ready || fail "the node is not ready: see journalctl -u kubelet"
     await "$check_seconds" obstacles reaches_service default kubernetes 443 \
-        || fail "kube-proxy does not work on this node: see its pod in kube-system"
+        || fail "the node does not reach the Service kubernetes: see its kube-proxy pod, and check that it reaches the" \
+            "first machine's address in kubectl get nodes -o wide, which martlet setup --node-ip sets"
     unrouted=$(kubectl get node "$node" -o jsonpath='{.metadata.annotations.martlet\.dev/unrouted-nodes}')
     if [ -n "$unrouted" ]; then
-        echo "The node has joined, but is not in the subnet of $unrouted: install a network plugin (docs/nodes.md)."
-    elif await 120 dns_obstacle reaches_service kube-system kube-dns 53; then echo "The node $node is ready."
+        echo "The node has joined, but is not in the subnet of $unrouted: pass --node-ip on the nodes if they share one," \
+            "or install a network plugin (docs/nodes.md)."
+    elif is_full; then echo "The node has joined, but is not checked, because it has no room for another pod."
+    elif resolves_in_pod; then echo "The node $node is ready."
     else
-        fail "the node has joined, but does not reach CoreDNS: check its pods, and that the network between the nodes" \
+        fail "the node has joined, but its pods resolve no names: check that CoreDNS runs, and that the network between the nodes" \
             "forwards packets from and to $pods"
     fi
 }
@@ -304,6 +374,8 @@ install_further_node() {
     kubeconfig=$kubelet_kubeconfig
     record_start
     put "$server_record" <<<"$server"
+    # An upgrade keeps the address of a node that has joined with 0.3.0.
+    [ -z "$join" ] || remember "$changes/follows-route" ''
     put "$changes/pods" <<<"$pods"
     install_packages
     install_binaries

@@ -1,6 +1,11 @@
 # shellcheck shell=bash disable=SC2154
 # The steps that undo `martlet setup`, wherever it has stopped.
 
+# Setup or the kubelet creates these if they are missing. Each comes before its parent.
+shared_directories=("$settings"{/kubelet.conf.d,} /etc/kubernetes{/pki,/manifests,} /var/lib/kubelet /var/log/{pods,containers}
+    /opt/cni{/bin,} /etc/cni{/net.d,} /var/lib/cni{/results,} /usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},}
+    "$binaries" "$state/containerd")
+
 # A further node may run a member of its own, whose data is not setup's.
 has_own_cluster() { [ -e "$kept/cluster-cidr" ]; }
 
@@ -20,8 +25,21 @@ END
     fi
 }
 
-own_mounts() { # the deepest first
-    awk -v own="^(/var/lib/kubelet|$runtime|$state/containerd)/" '$2 ~ own { print $2 }' /proc/self/mounts | sort -r
+# Unmounts what the kubelet and containerd have mounted. `delete` reports what stays.
+unmount_pods() {
+    local mount parent name mounts=()
+    while read -r mount; do
+        printf -v mount %b "${mount//\\/\\0}"
+        # Compares inodes, because a link or a bind mount gives a directory a second path.
+        for parent in /var/lib/kubelet/{pods,plugins} "$runtime" "$state/containerd/tmpmounts"; do
+            name=/${parent##*/}/
+            [[ $mount != *"$name"* || ! ${mount%%"$name"*} -ef ${parent%/*} ]] || mounts+=("$mount")
+        done
+    done < <(cut -d ' ' -f 2 /proc/self/mounts | sort -r)
+    # A mount inside a volume has a copy here, whose end would otherwise unmount the original too.
+    for mount in "${mounts[@]}"; do mount --make-rprivate "$mount" || say "$mount cannot be made private"; done
+    # The copy at a second path may have ended with the first.
+    for mount in "${mounts[@]}"; do umount --quiet "$mount" || true; done
 }
 
 # The network namespaces of pods. Podman has its own in the same directory.
@@ -38,7 +56,7 @@ own_namespaces() {
 }
 
 remove_containers() {
-    local cgroup mount namespace
+    local cgroup namespace
     say "deleting the containers"
     ! has_unit kubelet.service || quietly systemctl disable --now kubelet
     if has_unit martlet-network.timer; then
@@ -49,9 +67,9 @@ remove_containers() {
     if has_unit martlet-containerd.service; then
         # This also removes the pods' links and rules. What follows suffices if containerd does not work.
         systemctl start martlet-containerd || true
-        # kubeadm would also delete the user's static pods and keys, so it sees an empty /etc/kubernetes.
+        # kubeadm would also delete the user's static pods and keys, and all of /var/lib/kubelet, so it sees neither.
         mkdir -p /etc/kubernetes
-        quietly unshare --mount sh -c 'mount -t tmpfs tmpfs /etc/kubernetes && exec "$@"' sh \
+        quietly unshare --mount sh -c 'mount -t tmpfs tmpfs /etc/kubernetes && mount -t tmpfs tmpfs /var/lib && exec "$@"' sh \
             "$binaries/kubeadm" reset phase cleanup-node --cri-socket "unix://$socket" || say "ending the containers by force"
         quietly systemctl disable --now martlet-containerd
         # Each of these fails if no process is left.
@@ -65,66 +83,35 @@ remove_containers() {
     done
     # With cgroup v1, systemd leaves those of controllers that it does not use.
     for cgroup in /sys/fs/cgroup/*/kubepods.slice; do
-        [ ! -d "$cgroup" ] || find "$cgroup" -depth -type d -delete || say "$cgroup stays until a reboot"
+        [ ! -d "$cgroup" ] || find "$cgroup" -depth -type d -exec rmdir {} + || say "$cgroup stays until a reboot"
     done
-    own_mounts | while read -r mount; do umount "$(printf %b "${mount//\\/\\0}")"; done
-    [ -z "$(own_mounts)" ] || fail "$(own_mounts) is still mounted: unmount it"
+    unmount_pods
 }
 
-# Removes the chains of the kubelet, kube-proxy and the pod network, and the rules that lead to them.
-remove_rules() { # iptables or ip6tables
-    local table tables
-    command -v "$1" >/dev/null || return 0
-    tables=$("$1-save" 2>/dev/null | sed -n 's/^\*//p') || return 0
-    for table in $tables; do
-        "$1-save" -t "$table" | awk -v table="$table" '
-            function target(   n) { for (n = NF - 1; n > 2; n--) if ($n == "-j" || $n == "-g") return $(n + 1) }
-            /^:(KUBE|MARTLET)-/ { own[substr($1, 2)] }
-            /name: \\"martlet\\"/ && target() ~ /^CNI-(DN-)?[0-9a-f]+$/ { own[target()] }
-            $1 == "-A" { rules[++count] = $0 }
-            $1 == "-A" && $2 == "CNI-HOSTPORT-DNAT" { ports[target()] }
-            /^:CNI-HOSTPORT-/ { shared[substr($1, 2)] }
-            END {
-                # Podman shares these chains. The plugin creates them again for its next host port.
-                for (chain in ports) if (!(chain in own)) is_used = 1
-                if (!is_used) for (chain in shared) own[chain]
-                print "*" table
-                for (at = 1; at <= count; at++) {
-                    $0 = rules[at]
-                    if (!($2 in own) && target() in own) print "-D" substr($0, 3)
-                }
-                for (chain in own) print "-F " chain
-                for (chain in own) print "-X " chain
-                print "COMMIT"
-            }' | "$1-restore" --noflush --wait
-    done
-}
-
+# Sets `has_leftovers` if a table or /etc/hosts cannot be changed.
 restore_network() {
-    local bridges=(/sys/class/net/*/bridge)
     say "restoring the network"
-    # kube-proxy has turned this on, and guarded it with a rule.
-    [ ! -e "$changes/route_localnet" ] || cat "$changes/route_localnet" >/proc/sys/net/ipv4/conf/all/route_localnet
-    remove_rules iptables
-    remove_rules ip6tables
-    # Docker or virtual machines may have come to depend on it.
-    [ ${#bridges[@]} != 0 ] || [ ! -e "$changes/ip_forward" ] || cat "$changes/ip_forward" >/proc/sys/net/ipv4/ip_forward
-    # The protocol is that of PodNetwork.swift.
-    ip -4 route flush proto 109
-    set_endpoint_addresses
+    restore_route_localnet
+    "$martlet" setup-step restore || has_leftovers=1
+    restore_forwarding
 }
 
+# Keeps links, mount points, and what the machine had before the setup.
 remove_if_empty() { # directory...
     local directory
     for directory in "$@"; do
-        [ ! -d "$directory" ] || mountpoint -q "$directory" || rmdir --ignore-fail-on-non-empty "$directory"
+        [[ ! -d $directory || -L $directory ]] || mountpoint -q "$directory" \
+            || grep -qsxF "$directory" "$kept/found-directories" || rmdir --ignore-fail-on-non-empty "$directory"
     done
 }
 
-empty_directory() { [ ! -d "$1" ] || find "$1/" -xdev -mindepth 1 -delete; }
+report_kept_files() { # directory
+    [[ ! -d $1 || -z $(ls -A --ignore=lost+found "$1/") ]] || echo "The other files in $1 are kept."
+}
 
+# Each of these directories may have files of the user, or be a link to a disk with such files.
 remove_files() {
-    local record link directory
+    local record link paths
     for record in "$changes"/links/*; do
         link=${record##*/}
         link=${link//://}
@@ -132,17 +119,17 @@ remove_files() {
     done
     rm -f "$cni_file" "$units"/{kubelet,martlet-containerd,martlet-network}.service "$units/martlet-network.timer" \
         /var/lib/cni/results/martlet-*
-    # The user may have files next to these.
-    rm -f "$settings"/{containerd.toml,kubelet.conf.d/10-setup.conf} \
-        /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt,manifests/.kubelet-keep}
-    remove_if_empty "$settings"{/kubelet.conf.d,} /etc/kubernetes{/pki,/manifests,}
-    rm -rf "$binaries" "$runtime" "$state/downloads"
-    for directory in "$state/containerd" /var/lib/kubelet /var/log/{pods,containers}; do
-        empty_directory "$directory"
-        remove_if_empty "$directory"
-    done
-    remove_if_empty /opt/cni{/bin,} /etc/cni{/net.d,} /var/lib/cni{/results,} \
-        /usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},}
+    has_edited_containerd || rm -f "$settings/containerd.toml"
+    rm -f "$settings/kubelet.conf.d/10-setup.conf" "$check_manifest" "$cni_file.new" "$binaries"/{kubelet,kubeadm,kubectl} \
+        /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt,manifests/.kubelet-keep} \
+        "${shared_directories[@]/%//.martlet-new}" {"$units","${service_flags%/*}","${config%/*}"}/.martlet-new
+    for link in /var/log/containers/*.log; do [[ $(readlink "$link") != /var/log/pods/* ]] || rm "$link"; done
+    find_kubelet_files
+    # NAMESPACE_NAME_UID
+    for link in /var/log/pods/*; do [[ ! $link =~ _.+_[0-9a-f-]{32,36}$ ]] || paths+=("$link"); done
+    delete "${paths[@]}" "$runtime" "$state/downloads" "$state"/containerd/{io.containerd.*,tmpmounts}
+    remove_if_empty "${shared_directories[@]}"
+    report_kept_files /var/lib/kubelet
 }
 
 restore_service() {
@@ -171,36 +158,42 @@ release_packages() {
 delete_cluster_data() {
     say "deleting $data"
     ! has_unit martlet.service || quietly systemctl disable --now martlet
-    empty_directory "$data"
+    delete "$data"/{log,etcd,pki,volumes,crashes.in-progress} \
+        "$data"/{crashes,admin.kubeconfig,served.json,snapshots.json,strategies-in-use}{,.new}
+    report_kept_files "$data"
     [ ! -e "$kept/own-config" ] || { rm -f "$config" && remove_if_empty "$(dirname "$config")"; }
 }
 
 remove_cluster() {
+    local paths has_leftovers=''
     [ ! -e "$server_record" ] || echo "Afterwards, an administrator removes the node from its cluster: kubectl delete node $(cat "$kept/node")"
     if [ -d "$changes" ]; then
         remove_containers
         restore_network
         remove_files
         restore_service
+        [ -z "$has_leftovers" ] || fail "the node is stopped and its files are removed, but the network is not restored: see above"
         release_packages
         # At once, so that no later run acts on a part of the records.
-        rm -rf "$state/removed"
+        delete "$state/removed"
         mv -T "$changes" "$state/removed"
     fi
-    rm -rf "$state/removed"
+    delete "$state/removed"
     if [ -z "$delete_data" ]; then
         if has_own_cluster; then echo "The node is removed. martlet setup brings the cluster back from $data."
         else echo "The node is removed."
         fi
         return
     fi
-    empty_directory "$volumes"
+    find_volumes
+    delete "${paths[@]}"
+    report_kept_files "$volumes"
     remove_if_empty "$volumes"
     if has_own_cluster; then
         delete_cluster_data
         echo "The cluster is deleted. Its snapshots are in /var/backups/martlet."
     else echo "The node and its volumes are removed."
     fi
-    rm -r "$kept"
+    delete "$kept"
     remove_if_empty "$state"
 }

@@ -9,7 +9,7 @@ provide_service() {
     # A purge of the package leaves the directory to root.
     [[ -d /var/backups/martlet && ! -O /var/backups/martlet ]] \
         || install -d -m 0700 -o martlet -g martlet /var/backups/martlet
-    [ -e "$config" ] || { remember "$kept/own-config" '' && put "$config" <"$share/config.yaml"; }
+    [[ -e $config || -L $config ]] || { remember "$kept/own-config" '' && put "$config" <"$share/config.yaml"; }
     has_unit martlet.service || remember "$changes/own-unit" ''
     [ ! -e "$changes/own-unit" ] || put "$units/martlet.service" <"$share/martlet.service"
 }
@@ -117,13 +117,36 @@ install_addons() {
 
 has_succeeded() { kubectl -n kube-system wait "pod/$1" --for=jsonpath='{.status.phase}=Succeeded' --timeout=20s; } # pod
 
-# A pod resolves the name of its own Service, and reaches itself through it.
+# Whether the user's cordon or taint leaves CoreDNS without a node, as after a drain of the only one.
+is_dns_kept_off() {
+    local taints states
+    taints=$(kubectl get node "$node" -o jsonpath='{.spec.taints[*].key}') || return
+    # The other taints with this prefix are the node's own troubles.
+    [[ -n $taints && ${taints//node.kubernetes.io\/unschedulable/} != *node.kubernetes.io/* ]] || return
+    states=$(kubectl -n kube-system get pods --selector k8s-app=kube-dns \
+        -o jsonpath='{.items[*].status.conditions[?(@.type=="PodScheduled")].status}') || return
+    [[ $states = False* && $states != *True* ]]
+}
+
+check_has_ended() { # pod
+    if has_succeeded "$1"; then verdict="The cluster is ready."
+    else
+        is_dns_kept_off || return
+        verdict="The cluster is set up, but not checked: CoreDNS cannot run until you uncordon $node, or remove its taints."
+    fi
+}
+
+# A pod resolves the name of its own Service, and reaches itself through it. Sets `verdict`.
 check_cluster() {
     local name=martlet-setup-check
     local script="echo reached >/tmp/index.html; httpd -p 8080 -h /tmp"
     script+="; until timeout 2 wget -qO- http://$name.kube-system.svc.cluster.local; do sleep 0.5; done"
     say "waiting for a pod to resolve and reach a Service"
     quietly kubectl -n kube-system delete "pod/$name" "service/$name" --ignore-not-found --timeout=120s
+    if is_full; then
+        verdict="The cluster is set up, but not checked: $node has no room for another pod."
+        return
+    fi
     put "$work/check.yaml" <<END
 apiVersion: v1
 kind: Service
@@ -137,22 +160,24 @@ spec:
   restartPolicy: OnFailure
   terminationGracePeriodSeconds: 1
   automountServiceAccountToken: false
-  nodeSelector: {kubernetes.io/hostname: "$node"}
+  nodeName: "$node"
+  tolerations: [{operator: Exists}]
   containers: [{name: check, image: "$check_image", command: [sh, -c, "$script"]}]
 END
     quietly kubectl -n kube-system wait serviceaccount/default --for=create --timeout=120s
     quietly kubectl -n kube-system create -f "$work/check.yaml"
-    if ! await "$check_seconds" obstacles has_succeeded "$name"; then
+    if ! await "$check_seconds" obstacles check_has_ended "$name"; then
         kubectl -n kube-system get pods >&2
         kubectl get events --all-namespaces --field-selector type=Warning | tail -n 10 >&2
         fail "the pod kube-system/$name has not reached its Service: see its log, and journalctl -u kubelet"
     fi
     # The server must reach the kubelet too.
-    quietly kubectl -n kube-system logs "$name"
+    is_dns_kept_off || quietly kubectl -n kube-system logs "$name"
     quietly kubectl -n kube-system delete "pod/$name" "service/$name" --wait=false
 }
 
 install_cluster() {
+    local verdict
     record_start
     remember "$changes/was-enabled" "$(systemctl is-enabled martlet 2>/dev/null || true)"
     remember "$changes/was-active" "$(systemctl is-active martlet || true)"
@@ -169,7 +194,7 @@ install_cluster() {
     add_storage_class
     check_cluster
     cat <<END
-The cluster is ready. To use kubectl:
+$verdict To use kubectl:
 
     mkdir -p ~/.kube && (umask 077 && sudo cat $kubeconfig >~/.kube/martlet)
     export KUBECONFIG=~/.kube/martlet

@@ -73,7 +73,10 @@ extension HostNetwork {
         func list(_ command: HostCommand) async throws -> [Value] {
             let output: [UInt8] = try await command.run()
             // Without /run/netns, there is no output.
-            guard !output.isEmpty, case .list(let items) = try Value(json: output) else { return [] }
+            guard !output.isEmpty else { return [] }
+            guard case .list(let items) = try Value(json: output) else {
+                throw HostCommand.Failure(description: "ip -json has printed no list: upgrade the package iproute2")
+            }
             return items
         }
         return HostNetwork(

@@ -11,27 +11,54 @@ struct HostPorts: Sendable {
         var mappings: [Value] { record.field("capabilityArgs").items("portMappings") }
     }
 
-    /// Clients' UDP sockets look like servers, and have ports from here on.
-    private static let ephemeralPortMin: Int = 32768
+    /// A line of `ss -Hlntup`.
+    struct Socket: Sendable {
+        private static let ephemeralPortMin: UInt16 = 32768
 
-    /// The lines of `ss -Hlntu`.
-    var sockets: [String]
+        let host: String
+        /// `22/TCP`
+        let port: String
+        /// Clients' UDP sockets look like servers, but most are soon closed.
+        let mayBeClient: Bool
+        /// None for a socket of the kernel, such as WireGuard's.
+        let processes: [Int]
+
+        init(line: String) throws(HostCommand.Failure) {
+            let words: [Substring] = line.split(separator: " ")
+            guard words.count > 4, let colon = words[4].lastIndex(of: ":"),
+                let number = UInt16(words[4][colon...].dropFirst())
+            else { throw HostCommand.Failure(description: "ss has printed an unknown line: \(line)") }
+            host = words[4][..<colon].prefix { $0 != "%" }.filter { $0 != "[" && $0 != "]" }
+            port = "\(number)/\(words[0].uppercased())"
+            mayBeClient = words[0] == "udp" && number >= Self.ephemeralPortMin
+            processes = line.split(separator: ",").filter { $0.hasPrefix("pid=") }.compactMap { Int($0.dropFirst(4)) }
+        }
+    }
+
+    var sockets: [Socket]
     /// The lines of sshd's configuration. Its ports are taken also while it restarts.
     var sshSettings: [String]
     var attachments: [Attachment]
+    /// Those of the sockets' processes that run in a pod with `hostNetwork`.
+    var podProcesses: Set<Int> = []
 
-    /// Returns `22/TCP,53/UDP`.
-    func taken(at address: IPAddress?) -> String {
+    /// The ports that count only if the next run sees them too.
+    var unconfirmed: [String] { Set(sockets.filter(\.mayBeClient).map(\.port)).sorted() }
+
+    /// Returns lists such as `22/TCP,53/UDP`: all ports in use, and those that only pods use.
+    ///
+    /// - Parameter earlier: The ``unconfirmed`` ports of the previous run.
+    func taken(at addresses: [String], earlier: Set<String>) -> (all: String, byPods: String) {
         var ports: Set<String> = []
-        for words in sockets.map({ $0.split(separator: " ") }) where words.count > 4 {
-            guard let colon = words[4].lastIndex(of: ":"), let port = Int(words[4][colon...].dropFirst()),
-                words[0] == "tcp" || port < Self.ephemeralPortMin
-            else { continue }
-            let host: String = words[4][..<colon].prefix { $0 != "%" }.filter { $0 != "[" && $0 != "]" }
-            guard ["*", "0.0.0.0", "::", address?.description, address.map { "::ffff:\($0)" }].contains(host) else {
-                continue
+        var ofPods: Set<String> = []
+        let hosts: [String] = ["*", "0.0.0.0", "::"] + addresses + addresses.map { "::ffff:\($0)" }
+        for socket in sockets where hosts.contains(socket.host) {
+            if socket.mayBeClient, !earlier.contains(socket.port) { continue }
+            if !socket.processes.isEmpty, podProcesses.isSuperset(of: socket.processes) {
+                ofPods.insert(socket.port)
+            } else {
+                ports.insert(socket.port)
             }
-            ports.insert("\(port)/\(words[0].uppercased())")
         }
         for words in sshSettings.map({ $0.split { $0 == " " || $0 == "\t" || $0 == "=" } }) where words.count > 1 {
             if words[0].lowercased() == "port", let port = UInt16(words[1]) { ports.insert("\(port)/TCP") }
@@ -39,9 +66,13 @@ struct HostPorts: Sendable {
         for mapping in attachments.flatMap(\.mappings) {
             guard let port = mapping.integer("HostPort"), IPAddress(mapping.text("HostIP") ?? "")?.isLoopback != true
             else { continue }
-            ports.insert("\(port)/\((mapping.text("Protocol") ?? "tcp").uppercased())")
+            ofPods.insert("\(port)/\((mapping.text("Protocol") ?? "tcp").uppercased())")
         }
-        return ports.sorted { ($0.utf8.count, $0) < ($1.utf8.count, $1) }.joined(separator: ",")
+        return (Self.list(ports.union(ofPods)), Self.list(ofPods.subtracting(ports)))
+    }
+
+    private static func list(_ ports: Set<String>) -> String {
+        ports.sorted { ($0.utf8.count, $0) < ($1.utf8.count, $1) }.joined(separator: ",")
     }
 
     /// Returns the calls of the plugin that restore the pods' host ports, which a reload of the firewall deletes.
@@ -69,15 +100,23 @@ extension HostPorts {
         let included: String = "/etc/ssh/sshd_config.d"
         let files: [String] =
             Files.isDirectory(included) ? try Files.names(in: included).filter { $0.hasSuffix(".conf") } : []
+        // A process can have a newline in its name.
+        let sockets: [Socket] = try await HostCommand("ss", "-Hlntup").lines()
+            .filter { $0.hasPrefix("tcp ") || $0.hasPrefix("udp ") }.map { try Socket(line: $0) }
         return HostPorts(
-            sockets: try await HostCommand("ss", "-Hlntu").lines(),
+            sockets: sockets,
             sshSettings: try (["/etc/ssh/sshd_config"] + files.map { "\(included)/\($0)" }).flatMap(
                 Files.lines(of:)),
-            attachments: try attachments())
+            attachments: try attachments(), podProcesses: Set(sockets.flatMap(\.processes)).filter(isInPod))
+    }
+
+    /// A process that has just ended counts as the machine's until the next run.
+    private static func isInPod(_ process: Int) -> Bool {
+        (try? Files.lines(of: "/proc/\(process)/cgroup"))?.contains { $0.contains(":/kubepods") } == true
     }
 
     /// The records outlast a power cut, but the addresses do not.
-    private static func attachments() throws(FileError) -> [Attachment] {
+    static func attachments() throws(FileError) -> [Attachment] {
         let directory: String = PodNetwork.addressDirectory + "/martlet"
         guard Files.isDirectory(directory) else { return [] }
         return try Files.names(in: directory).filter { IPAddress($0) != nil }.sorted().compactMap { address in

@@ -4,8 +4,8 @@ import Wire
 /// The network of `martlet setup` on one node: each pod has a link to the node, which has a route to each other node's
 /// pods. Only traffic that leaves the pod CIDR is masqueraded. Decides without changing anything.
 struct PodNetwork: Sendable {
-    /// The `protocol` of its routes. packaging/setup/remove.sh has it too.
-    private static let routeOrigin: String = "109"
+    /// The `protocol` of its routes.
+    static let routeOrigin: String = "109"
     /// host-local has a file for each pod's address here, until a reboot.
     static let addressDirectory: String = "/run/martlet-node/addresses"
 
@@ -100,9 +100,7 @@ struct PodNetwork: Sendable {
         let rules: [String] =
             isInUse ? ["-s \(pods) ! -d \(pods) -m addrtype ! --dst-type MULTICAST -j MASQUERADE --random-fully"] : []
         // With `ipMasq`, the plugin has added a rule for each pod. It hides the pod's address from those of other nodes.
-        let perPod: [FirewallTable.Rule] = table["POSTROUTING"].filter {
-            ownPods != nil && $0.text.contains(#"name: \"martlet\""#) && $0.target?.hasPrefix("CNI-") == true
-        }
+        let perPod: [FirewallTable.Rule] = table["POSTROUTING"].filter { ownPods != nil && $0.isOfPod }
         return table.command(
             table.changes(filling: "MARTLET-MASQUERADE", with: rules, from: "POSTROUTING", moves: false)
                 + table.changes(deleting: perPod))

@@ -1,19 +1,21 @@
 import APIClient
-import APIErrors
 import KubeClient
 import Kubernetes
 import Posix
+import SetupNodes
 import Wire
 
 /// Reads the cluster and the machine, and carries out what ``PodNetwork`` decides. A timer repeats this.
 ///
-/// It fails only if the firewall cannot be set, because the kubelet's start depends on it.
+/// What it cannot read stays as it is, and is reported on the Node. That is no failure, because the kubelet's start
+/// depends on this.
 package struct PodNetworkRepair: Sendable {
     private static let timeout: Duration = .seconds(10)
+    private static let reportedProblemsMax: Int = 10
 
     let node: String
     let pods: IPv4Range
-    /// The directory of the files `nodes` and `members`.
+    /// The directory of the files `server`, `nodes`, `members` and `udp-ports`.
     let records: String
     /// The kubelet's, which does not exist before the node has joined.
     let kubeconfig: String
@@ -28,39 +30,62 @@ package struct PodNetworkRepair: Sendable {
     }
 
     package func run() async throws {
+        var problems = Problems()
+        defer { for line in problems.lines { LogOutput.writeLine(line) } }
+        await problems.attempt {
+            try EndpointName.resolve(to: try record("server").first ?? "127.0.0.1", members: try record("members"))
+        }
         var own: CoreV1.Node?
         if Files.exists(kubeconfig) {
-            await attempt("cannot read the cluster's nodes") { own = try await recordCluster() }
+            await problems.attempt("cannot read the cluster's nodes") { own = try await recordCluster() }
         }
-        let nodes: [KnownNode] = try Files.lines(of: "\(records)/nodes").compactMap(KnownNode.init(line:))
-        let ports: HostPorts = try await HostPorts.read()
-        let network = PodNetwork(
-            node: node, pods: pods, nodes: nodes, host: try await HostNetwork.read(),
-            isInUse: try !ports.attachments.isEmpty || !hasPlugin())
-        let nat: FirewallTable = try await table("nat")
-        for command in [network.changes(ofFilter: try await table("filter")), network.changes(ofNAT: nat)] {
-            guard let command else { continue }
-            try await command.run()
-            LogOutput.writeLine("updated the iptables rules")
+        var annotations: [String: String] = [:]
+        let ports: HostPorts? = await problems.attempt("the machine's ports are not checked") {
+            let found: HostPorts = try await HostPorts.read()
+            let addresses: [String] = own.flatMap { BalancingNode($0) }?.addresses ?? []
+            let taken = found.taken(at: addresses, earlier: Set(try record("udp-ports")))
+            annotations[SetupAnnotations.hostPorts] = taken.all
+            annotations[SetupAnnotations.podPorts] = taken.byPods
+            try Files.update("\(records)/udp-ports", lines: found.unconfirmed)
+            return found
         }
-        await attempt("cannot write \(cniFile)") { try writeConfiguration(network) }
-        for command in network.routeChanges + network.linkChanges + ports.repairs(ofNAT: nat) {
-            await attempt("the pod network is incomplete") {
-                try await command.run()
-                LogOutput.writeLine(command.words.joined(separator: " "))
-            }
+        if let network = await problems.attempt("the pod network is not checked", { try await readNetwork() }) {
+            await repair(network, ports, &problems)
+            annotations[SetupAnnotations.podNetwork] = network.isInUse ? "setup" : ""
+            annotations[SetupAnnotations.unroutedNodes] = network.unrouted.joined(separator: ",")
         }
-        if let own { await attempt("cannot annotate the node") { try await report(network, ports, on: own) } }
+        annotations[SetupAnnotations.problems] = problems.lines.prefix(Self.reportedProblemsMax).joined(separator: "\n")
+        if let own { await problems.attempt("cannot annotate the node") { try await report(annotations, on: own) } }
     }
 
-    private func attempt(_ failure: String, _ work: () async throws -> Void) async {
-        do { try await work() } catch {
-            LogOutput.writeLine("\(failure): \((error as? APIError)?.message ?? "\(error)")")
+    private func record(_ name: String) throws(FileError) -> [String] { try Files.lines(of: "\(records)/\(name)") }
+
+    private func readNetwork() async throws -> PodNetwork {
+        PodNetwork(
+            node: node, pods: pods, nodes: try record("nodes").compactMap(KnownNode.init(line:)),
+            host: try await HostNetwork.read(), isInUse: try !HostPorts.attachments().isEmpty || !hasPlugin())
+    }
+
+    private func repair(_ network: PodNetwork, _ ports: HostPorts?, _ problems: inout Problems) async {
+        var commands: [HostCommand] = []
+        await problems.attempt {
+            let filter: FirewallTable = try await Firewall.ip.table("filter")
+            // At once, because the change names a position.
+            if let command = network.changes(ofFilter: filter) { try await execute(command) }
+        }
+        if let nat = await problems.attempt("", { try await Firewall.ip.table("nat") }) {
+            if let command = network.changes(ofNAT: nat) { commands.append(command) }
+            commands += ports?.repairs(ofNAT: nat) ?? []
+        }
+        await problems.attempt { try writeConfiguration(network) }
+        for command in commands + network.routeChanges + network.linkChanges {
+            await problems.attempt("the pod network is incomplete") { try await execute(command) }
         }
     }
 
-    private func table(_ name: String) async throws -> FirewallTable {
-        FirewallTable(name: name, lines: try await HostCommand("iptables-save", "-t", name).lines())
+    private func execute(_ command: HostCommand) async throws {
+        try await command.run()
+        LogOutput.writeLine(command.words.joined(separator: " "))
     }
 
     /// Returns this node.
@@ -85,19 +110,17 @@ package struct PodNetworkRepair: Sendable {
     private func writeConfiguration(_ network: PodNetwork) throws {
         // Cilium renames the other files.
         guard network.isInUse else { return }
-        // A damaged file is replaced.
-        let present: Value? = Files.exists(cniFile) ? try? Value(json: try Files.read(cniFile)) : nil
+        let bytes: [UInt8] = Files.exists(cniFile) ? try Files.read(cniFile) : []
+        let present: Value?
+        do { present = bytes.isEmpty ? nil : try Value(json: bytes) } catch {
+            throw HostCommand.Failure(description: "\(cniFile) is not JSON (\(error)): correct or delete it")
+        }
         guard let wanted = network.configuration(replacing: present) else { return }
         try Files.write(wanted.json + [UInt8(ascii: "\n")], to: cniFile)
         LogOutput.writeLine("wrote \(cniFile), with the MTU \(network.mtu)")
     }
 
-    private func report(_ network: PodNetwork, _ ports: HostPorts, on own: CoreV1.Node) async throws {
-        let wanted: [(key: String, value: String)] = [
-            (SetupAnnotations.hostPorts, ports.taken(at: KnownNode(own)?.address)),
-            (SetupAnnotations.podNetwork, network.isInUse ? "setup" : ""),
-            (SetupAnnotations.unroutedNodes, network.unrouted.joined(separator: ",")),
-        ]
+    private func report(_ wanted: [String: String], on own: CoreV1.Node) async throws {
         var changes = ValueMap()
         for (key, value) in wanted where own.metadata.annotation(key) ?? "" != value {
             changes[key] = value.isEmpty ? Value.null : .string(value)

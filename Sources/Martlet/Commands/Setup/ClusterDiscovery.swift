@@ -6,6 +6,7 @@ import Encodings
 import KubeClient
 import Kubernetes
 import SetupNetwork
+import SetupNodes
 import Wire
 
 /// Reads the cluster that a machine is to join. The token goes only to a server whose CA has one of the hashes.
@@ -36,8 +37,8 @@ struct ClusterDiscovery: Sendable {
             return DiscoveredCluster(
                 given: server, command: command, pods: networking.text("podSubnet"),
                 services: networking.text("serviceSubnet"),
-                readyNodes: nodes.filter(\.isReady)
-                    .map(\.metadata.name))
+                readyNodes: nodes.filter(\.isReady).map(\.metadata.name),
+                realNodes: nodes.compactMap { BalancingNode($0) })
         }
     }
 
@@ -85,11 +86,14 @@ struct DiscoveredCluster: Sendable {
     var pods: String?
     var services: String?
     var readyNodes: [String]
+    var realNodes: [BalancingNode]
 
     /// Returns the lines `pods CIDR` and `endpoint HOST:PORT`, or problems.
     ///
-    /// - Parameter ownAuthority: The CAs of the cluster that the machine has joined before, in PEM.
-    func plan(node: String, ownAuthority: [UInt8]?, networks: [IPv4Range]) throws -> [String] {
+    /// - Parameters:
+    ///   - ownAuthority: The CAs of the cluster that the machine has joined before, in PEM.
+    ///   - addresses: This machine's.
+    func plan(node: String, ownAuthority: [UInt8]?, networks: [IPv4Range], addresses: [String]) throws -> [String] {
         var problems: [String] = []
         if let ownAuthority {
             if Set(try JoinCommand.authorities(pem: ownAuthority).map(\.hash)).isDisjoint(
@@ -102,6 +106,12 @@ struct DiscoveredCluster: Sendable {
                 problems.append(
                     "the cluster has a node \(node) already: change this machine's host name, or run kubectl delete node \(node)"
                 )
+            }
+            for other in realNodes where other.isReady && other.name != node {
+                guard let shared = other.addresses.first(where: { addresses.contains($0) }) else { continue }
+                problems.append(
+                    "the node \(other.name) has the address \(shared), which this machine has too: run martlet setup "
+                        + "--node-ip ADDRESS there, with an address that this machine reaches")
             }
             for (kind, range) in [("pod", pods), ("Service", services)] {
                 guard let network = SetupSettings.overlap(of: range, with: networks) else { continue }

@@ -4,6 +4,7 @@ import ControlPlane
 import Glibc
 import KubeClient
 import Posix
+import Wire
 
 /// `martlet setup`: checks the flags, and runs the installed script `packaging/setup/setup` in place of this process.
 struct SetupCommand: ParsableCommand {
@@ -34,8 +35,14 @@ struct SetupCommand: ParsableCommand {
     @Option(help: ArgumentHelp("With --join, the hash of the cluster's CA. May be repeated.", valueName: "sha256:hex"))
     var discoveryTokenCaCertHash: [String] = []
     @Option(
+        help: ArgumentHelp(
+            "The IPv4 address at which other nodes reach this one. Default: with --join, the address that reaches the "
+                + "server; otherwise the kubelet chooses.", valueName: "address"))
+    var nodeIp: String?
+    @Option(
         name: .customLong("import"),
-        help: ArgumentHelp("Only add the images of this OCI or Docker archive to the node.", valueName: "file"))
+        help: ArgumentHelp(
+            "Only add the images of this OCI or Docker archive to the node; - is standard input.", valueName: "file"))
     var archive: String?
     @Flag(help: "Check the machine and list the changes, but make none.") var dryRun: Bool = false
     @Flag(help: "Do not ask.") var yes: Bool = false
@@ -64,12 +71,22 @@ struct SetupCommand: ParsableCommand {
             guard Files.isDirectory(from) else { throw SettingError("--from", "\(from): there is no such directory") }
             words.append("--from=\(Files.absolute(from))")
         }
+        if let nodeIp {
+            guard !remove else { throw SettingError("--node-ip", "is not for --remove") }
+            guard let address = IPAddress(nodeIp), !address.isIPv6, address.isGlobalUnicast else {
+                throw SettingError("--node-ip", "takes an IPv4 address of this machine that other machines can reach")
+            }
+            words.append("--node-ip=\(address)")
+        }
         if let archive {
             guard words.isEmpty, !remove else {
-                throw SettingError("--import", "is not for --from, --join or --remove")
+                throw SettingError("--import", "is not for --from, --join, --node-ip or --remove")
             }
-            guard Files.isFile(archive) else { throw SettingError("--import", "\(archive): there is no such file") }
-            words.append("--import=\(Files.absolute(archive))")
+            let path: String = archive == "-" ? "/dev/stdin" : Files.absolute(archive)
+            guard Files.exists(path), !Files.isDirectory(path) else {
+                throw SettingError("--import", "\(archive): there is no such file")
+            }
+            words.append("--import=\(path)")
         }
         let switches = [("dry-run", dryRun), ("yes", yes), ("remove", remove), ("delete-data", deleteData)]
         return words + switches.filter(\.1).map { "--\($0.0)" }

@@ -13,6 +13,8 @@ struct SetupRecords {
     var hasNode: Bool = false
     /// Whether the node has got its pod CIDR.
     var isJoined: Bool = false
+    /// From `--node-ip`.
+    var nodeAddress: String?
 }
 
 extension SetupRecords {
@@ -20,6 +22,7 @@ extension SetupRecords {
         pods = try Files.lines(of: "\(state)/kept/cluster-cidr").first
         services = try Files.lines(of: "\(state)/kept/service-cluster-ip-range").first
         hasLoadBalancers = try Files.lines(of: "\(state)/kept/node-load-balancers") == ["true"]
+        nodeAddress = try Files.lines(of: "\(state)/changes/node-ip").first
         hasData = Files.exists("\(dataDirectory)/admin.kubeconfig")
         hasNode = ["joined", "nodes"].contains { Files.exists("\(state)/changes/\($0)") }
         isJoined = Files.exists("\(state)/changes/joined")

@@ -4,11 +4,12 @@ import ControlPlane
 import Controllers
 import Kubernetes
 import Posix
+import SetupNetwork
 
 /// The service's `config.yaml`, and what `martlet setup` adds to it.
 struct SetupSettings {
     /// Each node has it in /etc/hosts, so that the kubelet and kube-proxy do not depend on a machine's address.
-    static let endpoint: String = "martlet.internal"
+    static let endpoint: String = EndpointName.name
     private static let listen: String = "0.0.0.0:6443"
     private static let podSetting: String = "cluster-cidr"
     private static let serviceSetting: String = "service-cluster-ip-range"
@@ -48,6 +49,9 @@ struct SetupSettings {
             // Nodes that have joined earlier still use this name.
             let names: [String] = [Self.endpoint, values["apiserver-cert-extra-sans"]].compactMap { $0 }
             flags += ["--apiserver-cert-extra-sans", names.joined(separator: ",")]
+        }
+        if let address = records.nodeAddress, values["advertise-address"] == nil {
+            flags += ["--advertise-address", address]
         }
         if let pods = records.pods { flags += ["--\(Self.podSetting)", pods] }
         if let services = records.services, values[Self.serviceSetting] == nil {

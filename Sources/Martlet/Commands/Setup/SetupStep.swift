@@ -6,15 +6,16 @@ import Glibc
 import KubeClient
 import Kubernetes
 import Posix
+import SetupFiles
 import SetupNetwork
 
 /// `martlet setup-step`: what the scripts of `martlet setup` leave to the binary. Only they use it.
 ///
-/// `plan` and `discover` print lines of a name and a value. A line named `problem` is a reason to change nothing.
+/// `check`, `plan` and `discover` print lines of a name and a value. A line named `problem` is a reason to change nothing.
 struct SetupStep: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "setup-step", abstract: "Run a step of martlet setup.", shouldDisplay: false,
-        subcommands: [Plan.self, Flags.self, Discover.self, Network.self])
+        subcommands: [Check.self, Plan.self, Flags.self, Discover.self, Network.self, Restore.self, Delete.self])
 
     struct Locations: ParsableArguments {
         @Option var config: String
@@ -23,6 +24,32 @@ struct SetupStep: ParsableCommand {
 
         func settings() throws -> SetupSettings {
             try SetupSettings(path: config, records: SetupRecords(state: state, dataDirectory: dataDir))
+        }
+    }
+
+    /// Checks that setup can change /etc/hosts and the firewall.
+    struct Check: AsyncParsableCommand {
+        func run() async {
+            for line in await SharedNetwork.check() { print("problem \(line)".printable) }
+        }
+    }
+
+    /// Removes the cluster's rules, routes and lines in /etc/hosts.
+    struct Restore: AsyncParsableCommand {
+        func run() async throws {
+            let problems: [String] = await SharedNetwork.restore()
+            guard problems.isEmpty else { throw CommandError(.failure, lines: problems.flatMap(\.printableLines)) }
+        }
+    }
+
+    /// Deletes files and directories.
+    struct Delete: AsyncParsableCommand {
+        @Argument var paths: [String] = []
+
+        func run() async throws {
+            do { try await Deletion.delete(paths, mounts: try MountTable.read()) } catch {
+                throw CommandError("\(error)".printable)
+            }
         }
     }
 
@@ -67,7 +94,10 @@ struct SetupStep: ParsableCommand {
             let own: [UInt8]? = Files.exists(ownCa) ? try Files.read(ownCa) : nil
             let networks: [IPv4Range] = try await HostNetwork.read().networks
             let lines: [String]
-            do { lines = try await discovery.cluster().plan(node: node, ownAuthority: own, networks: networks) } catch {
+            do {
+                lines = try await discovery.cluster().plan(
+                    node: node, ownAuthority: own, networks: networks, addresses: Files.hostAddresses)
+            } catch {
                 lines = ["problem \(error)"]
             }
             for line in lines { print(line.printable) }

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Kubernetes
+import SetupNodes
 import Wire
 
 /// Gives Services of type LoadBalancer the addresses of the nodes, whose kube-proxy then serves their ports.
@@ -9,7 +10,7 @@ public struct NodeLoadBalancerController: Controller {
     public static let account: String = LoadBalancerController.name
 
     private static let byPort: ObjectIndex = ObjectIndex("port-on-nodes") { object in
-        Array(Set(CoreV1.Service(object)?.portUses.map(\.port) ?? []))
+        CoreV1.Service(object).map { Array(PortsOnNodes($0).all) } ?? []
     }
     private static let byService: ObjectIndex = ObjectIndex("labelled-service", reading: .labels) { object in
         let metadata: MetaV1.ObjectMeta = object.objectMeta
@@ -48,9 +49,14 @@ public struct NodeLoadBalancerController: Controller {
             var observed = NodeLoadBalancer(service: service, now: context.time.now)
             guard let slices, service.wantsNodeAddresses else { return try await writer.perform(observed.withdraw()) }
             observed.nodes = nodes.objects().compactMap { CoreV1.Node($0).flatMap(BalancingNode.init) }
-            observed.others = Set(service.spec.ports.map(\.onNodes)).sorted()
+                .filter { !$0.isExcluded }
+            var seen: Set<String> = [service.metadata.uid]
+            let sharing: [CoreV1.Service] = Set(service.spec.ports.map(\.onNodes)).sorted()
                 .flatMap { services.views(CoreV1.Service.self, Self.byPort, $0) }
-                .filter { $0.metadata.uid != service.metadata.uid }
+            for other in sharing where seen.insert(other.metadata.uid).inserted {
+                observed.others.append(PortsOnNodes(other))
+            }
+            observed.others.sort { $0.name < $1.name }
             if service.spec.externalTrafficPolicy == "Local" {
                 let endpoints = slices.views(DiscoveryV1.EndpointSlice.self, Self.byService, key.description)
                     .flatMap(\.endpoints)

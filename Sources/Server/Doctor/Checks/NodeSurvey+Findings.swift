@@ -1,4 +1,5 @@
 import Kubernetes
+import SetupNodes
 import Wire
 
 extension NodeSurvey {
@@ -10,7 +11,17 @@ extension NodeSurvey {
             let list: String = Self.list(others.split(separator: ",").map(String.init))
             return Finding(
                 .problem, "the pods of node \(Self.name(of: node)) cannot reach those of \(list), in another subnet",
-                remedy: "Install a network plugin (docs/nodes.md).")
+                remedy: "If the nodes share a subnet, run martlet setup --node-ip with their addresses in it. "
+                    + "Otherwise install a network plugin (docs/nodes.md).")
+        }
+        for node in realNodes {
+            for line in node.annotation(SetupAnnotations.problems)?.split(separator: "\n") ?? [] {
+                let text: String = line.filter { $0 >= " " }
+                findings.append(
+                    Finding(
+                        .problem, "on node \(Self.name(of: node)), \(text)",
+                        remedy: "Correct it on that machine. journalctl -u martlet-network has the details."))
+            }
         }
         if !policies.isEmpty {
             findings.append(

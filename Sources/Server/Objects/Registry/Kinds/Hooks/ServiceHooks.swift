@@ -1,8 +1,42 @@
 import APIErrors
 import Kubernetes
+import SetupNodes
 import Wire
 
 struct ServiceHooks: KindHooks {
+    /// Rejects a new use of a node's address as an external IP, if a load balancer or the machine has the port there.
+    /// kube-proxy would redirect that port at once.
+    func errors(
+        in object: Message, replacing old: Message?, _ operation: Operation, _ registry: Registry
+    ) throws(APIError) -> [FieldError] {
+        guard let service = CoreV1.Service(object), !service.spec.externalIPs.isEmpty else { return [] }
+        let before: CoreV1.Service? = old.flatMap { CoreV1.Service($0) }
+        let addresses: Set<String> = Set(service.spec.externalIPs)
+        let newAddresses: Set<String> = addresses.subtracting(before?.spec.externalIPs ?? [])
+        let ports: Set<String> = Set(service.spec.ports.map(\.onNodes))
+        let newPorts: Set<String> = ports.subtracting(before?.spec.ports.map(\.onNodes) ?? [])
+        guard !newAddresses.isEmpty || !newPorts.isEmpty else { return [] }
+        let nodes: [BalancingNode] = try registry.all(CoreV1.Node.self).compactMap { BalancingNode($0) }
+            .filter { !addresses.isDisjoint(with: $0.addresses) }
+        guard !nodes.isEmpty else { return [] }
+        let holders: [PortsOnNodes] = try registry.all(CoreV1.Service.self).filter {
+            $0.nodeAddressesCondition != nil
+                && ($0.metadata.namespace != service.metadata.namespace || $0.metadata.name != service.metadata.name)
+        }.map { PortsOnNodes($0) }
+        for node in nodes {
+            for address in node.addresses where addresses.contains(address) {
+                let added: Set<String> = newAddresses.contains(address) ? ports : newPorts
+                var taken: Set<String> = node.reportsPorts ? node.machinePorts : []
+                for holder in holders { taken.formUnion(holder.all.filter { holder.holds($0, at: address) }) }
+                guard let port = taken.intersection(added).min() else { continue }
+                let detail: String =
+                    "a LoadBalancer or a program of node \(node.name) has port \(port) at \(address): choose another one"
+                return [FieldError(.forbidden, field: "spec.externalIPs", detail: detail)]
+            }
+        }
+        return []
+    }
+
     /// Allocates cluster IPs and node ports.
     func reserve(
         for object: inout Message, replacing old: Message?, _ operation: Operation, _ registry: Registry

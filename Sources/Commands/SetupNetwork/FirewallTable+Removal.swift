@@ -1,0 +1,21 @@
+extension FirewallTable {
+    private static let hostPortPrefix: String = "CNI-HOSTPORT-"
+
+    private static func isOfCluster(_ chain: String) -> Bool { chain.hasPrefix("KUBE-") || chain.hasPrefix("MARTLET-") }
+
+    static func mayBeOfCluster(_ chain: String) -> Bool { isOfCluster(chain) || chain.hasPrefix(hostPortPrefix) }
+
+    /// The changes that remove the chains of the kubelet, kube-proxy and the pod network, and the jumps to them.
+    var removal: [String] {
+        let rules: [Rule] = chainNames.flatMap { self[$0] }
+        var own: Set<String> = Set(chainNames.filter(Self.isOfCluster))
+        own.formUnion(rules.filter(\.isOfPod).compactMap(\.target))
+        // Podman shares these chains. The plugin creates them again for its next host port.
+        if self["CNI-HOSTPORT-DNAT"].allSatisfy(\.isOfPod) {
+            own.formUnion(chainNames.filter { $0.hasPrefix(Self.hostPortPrefix) })
+        }
+        let jumps: [Rule] = rules.filter { !own.contains($0.chain) && own.contains($0.target ?? "") }
+        let deletions: [String] = jumps.map { "-D \($0.chain) \($0.text)" }
+        return deletions + ["-F", "-X"].flatMap { verb in own.sorted().map { "\(verb) \($0)" } }
+    }
+}

@@ -1,0 +1,16 @@
+import APIErrors
+
+/// The failures of steps that do not depend on each other.
+struct Problems: Sendable {
+    private(set) var lines: [String] = []
+
+    /// Returns nil if the step fails.
+    @discardableResult
+    mutating func attempt<Answer>(_ context: String = "", _ step: () async throws -> Answer) async -> Answer? {
+        do { return try await step() } catch {
+            let cause: String = (error as? APIError)?.message ?? "\(error)"
+            lines.append(context.isEmpty ? cause : "\(context): \(cause)")
+            return nil
+        }
+    }
+}

@@ -1,0 +1,247 @@
+"""`martlet setup` on a machine that is in use. The machine's earlier state is the judge.
+
+A seed makes an untidy machine, runs setup's steps, repeats and kills them, and removes the node. test_setup.py has the
+steps that need systemd and containers.
+"""
+
+import json
+import os
+import random
+import shutil
+import subprocess
+from collections.abc import Iterator
+
+import pytest
+
+from booted import check_kernel
+from namespaces import Unavailable
+from seeds import are_all, seeds
+from skips import skip_on_this_machine
+from upstream import KUBERNETES, needs_kubernetes
+from used_machine import SHARE, UsedMachine
+from waiting import eventually
+
+ALLOWED = "203.0.113.100"
+STEPS = f"""
+set -uo pipefail; shopt -s inherit_errexit nullglob; share={SHARE}
+for file in $share/common.sh $share/*.sh; do . $file; done
+node=one pods=10.244.0.0/16 from=/opt/martlet/offline node_ip='' join=''
+"""
+#: Those of a first machine, without the ones that need its server.
+INSTALL = STEPS + "record_start; put $kept/cluster-cidr <<<$pods; install_binaries; start_containerd\n"
+INSTALL += "mkdir -p /etc/cni/net.d; prepare_kubelet"
+TIMER = f"bash {SHARE}/prepare-node 10.244.0.0/16"
+REMOVE = "martlet setup --remove --yes"
+UID = "0c1d2e3f-0000-4000-8000-123456789abc"
+VOLUME = f"/var/lib/martlet-volumes/pvc-{UID}"
+#: What the server, the kubelet, containerd and kube-proxy leave on a node.
+WORK = f"""
+mounted=/var/lib/kubelet/pods/{UID}/volumes/kubernetes.io~local-volume/data
+mkdir -p $mounted /var/log/pods/shop_db_{UID} /var/log/containers /var/lib/martlet/log
+mkdir -p /var/lib/martlet-node/containerd/io.containerd.content.v1.content
+touch /var/lib/kubelet/config.yaml /var/lib/kubelet/cpu_manager_state /var/lib/martlet/log/segment
+ln -s /var/log/pods/shop_db_{UID}/0.log /var/log/containers/db.log
+ln -s /srv/nas $mounted/../link
+mount --rbind {VOLUME} $mounted
+echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet
+for program in iptables ip6tables; do $program -t nat -N KUBE-SERVICES; $program -t nat -I OUTPUT -j KUBE-SERVICES; done
+printf '%s\\n' 'one 203.0.113.7 10.244.0.0/24' 'two 203.0.113.8 10.244.1.0/24' >/var/lib/martlet-node/changes/nodes
+"""
+HOSTS = [b"203.0.113.9 nas", b"# caf\xe9", b"", b"::1\tip6-localhost\r", b"#192.0.2.1 martlet.internal # martlet setup"]
+HOSTS_FORMS = [
+    "mv /srv/hosts /etc/hosts",
+    "ln -s ../srv/hosts /etc/hosts",
+    "ln /srv/hosts /etc/hosts",
+    "touch /etc/hosts; mount --bind /srv/hosts /etc/hosts",
+]
+DIRECTORIES = [
+    *("/var/lib/kubelet", "/var/lib/martlet-volumes", "/var/lib/martlet-node", "/var/lib/martlet", "/var/log/pods"),
+    *("/var/log/containers", "/etc/kubernetes", "/etc/cni", "/etc/martlet-node"),
+]
+HABITS = [
+    "echo 1 >/proc/sys/net/ipv4/ip_forward",
+    "echo 0 >/proc/sys/net/ipv4/conf/all/accept_redirects",
+    "echo 1 >/proc/sys/net/ipv4/conf/eth1/forwarding",
+    "ip route add 192.0.2.0/24 via 203.0.113.100",
+    "ip route add 10.244.1.0/24 via 203.0.113.100",
+    "iptables -A FORWARD",
+    "iptables -A FORWARD -p icmp -j DROP",
+    "iptables -t nat -A POSTROUTING -o eth0 -j MASQUERADE",
+    "nft 'add table ip6 mangle; add chain ip6 mangle own; add rule ip6 mangle own ct state new log'",
+    "ln -s containerd /opt/martlet/bin/dockerd",
+]
+DENIALS = [
+    "iptables -A FORWARD -d $host -j DROP",
+    "iptables -A FORWARD -d $host -p tcp -m comment --comment 'no -j pods' -j REJECT --reject-with host-prohib",
+    "iptables -A own -d $host -j DROP",
+    "nft add rule inet own forward ip daddr $host drop",
+]
+DEFAULTS = [":", "iptables -P FORWARD DROP", "iptables -A FORWARD -j DROP", "iptables -A own -j DROP"]
+#: iptables-save prints only a comment, fails halfway, or omits the match.
+NATIVE_RULES = ["ct state invalid drop", "meta length 1 drop", "ip daddr { 192.0.2.1, 192.0.2.9 } drop"]
+
+
+@pytest.fixture
+def machine(tmp_path) -> Iterator[UsedMachine]:
+    if os.geteuid() != 0:
+        skip_on_this_machine("runs the tests without root, which namespaces need")
+    if not shutil.which("iptables"):
+        pytest.skip("iptables is not installed")
+    try:
+        check_kernel()
+    except Unavailable as reason:
+        skip_on_this_machine(f"lacks a kernel feature that a node needs: {reason}")
+    with UsedMachine(tmp_path) as made:
+        made("mkdir -p /srv/nas /var/lib/martlet; echo photo >/srv/nas/1; echo 127.0.0.1 localhost >/etc/hosts")
+        yield made
+
+
+def add_native_rule(machine: UsedMachine, rule: str) -> str:
+    """Returns the command that deletes it."""
+    added = machine(f"nft -ea 'insert rule ip filter FORWARD {rule}'")
+    return "nft delete rule ip filter FORWARD handle " + added.split("# handle ")[-1].split()[0]
+
+
+def make_untidy(machine: UsedMachine, chance: random.Random) -> list[str]:
+    """Returns the hosts that the firewall denies."""
+    lines = [b"127.0.0.1 localhost", *chance.sample(HOSTS, chance.randint(1, len(HOSTS)))]
+    (machine.root / "srv/hosts").write_bytes(b"\n".join(lines) + chance.choice([b"", b"", b"\n", b"\n\n"]))
+    script = [
+        "rm -d /etc/hosts /var/lib/martlet; chown 7:8 /srv/hosts; chmod 664 /srv/hosts",
+        chance.choice(HOSTS_FORMS),
+    ]
+    for number, path in enumerate(DIRECTORIES):
+        disk = f"'/srv/disk {number}'"
+        if form := chance.choice(["", f"mkdir {path}", f"ln -s {disk} {path}", f"mount --mkdir --bind {disk} {path}"]):
+            script += [f"mkdir {disk}", form, f"echo own >{path}/notes.log"]
+            script += chance.choice([[], [f"mount --mkdir --bind /srv/nas {path}/nas"]])
+    script += ["mkdir -p /var/lib/martlet/", *(habit for habit in HABITS if chance.random() < 0.4)]
+    script += [
+        "iptables -N own; nft 'add table inet own; add chain inet own forward {type filter hook forward priority 0;}'"
+    ]
+    denied = [f"203.0.113.{number}" for number in (101, 102, 103)]
+    rules = [f"host={host}; {chance.choice(DENIALS)}" for host in denied] + ["iptables -A FORWARD -j own"]
+    machine("\n".join([*script, *chance.sample(rules, len(rules)), chance.choice(DEFAULTS)]))
+    return denied
+
+
+@pytest.mark.parametrize("seed", seeds(range(100 if are_all() else 6)))
+def test_the_machine_is_as_before(machine, seed):
+    chance = random.Random(seed)
+    denied = make_untidy(machine, chance)
+    before, files = machine.state(), machine.files()
+    hosts = (machine.root / "etc/hosts").read_bytes()
+
+    def step(script: str, killed_after: int = 0, status: int = 0) -> str:
+        done = machine.run(script, killed_after)
+        assert done.returncode == status or (killed_after and done.returncode == -9), done
+        assert machine.reached_by_pod(*denied) == []
+        lines = (machine.root / "etc/hosts").read_bytes().split(b"\n")
+        own = (b"127.0.0.1 martlet.internal ", b"203.0.113.8 martlet.internal ")
+        assert [line for line in lines if not line.startswith(own)] == hosts.split(b"\n")
+        now = machine.files()
+        for name, facts in files.items():
+            assert not isinstance(facts[-1], (bytes, str)) or name.endswith("/hosts") or now.get(name) == facts, name
+        return done.stderr
+
+    step(INSTALL, chance.randint(1, 400))
+    if chance.random() < 0.3:
+        step(f"{REMOVE} --delete-data")
+    step(INSTALL)
+    has_inner_mount = chance.random() < 0.5
+    machine(f"mkdir -p {VOLUME}/nas; echo orders >{VOLUME}/database; echo shop/db >{VOLUME}.claim")
+    machine(f"mount --bind /srv/nas {VOLUME}/nas" * has_inner_mount + WORK)
+    for members in chance.sample(["", "127.0.0.1\\n203.0.113.8\\n"], 2):
+        machine(f"printf '{members}' >/var/lib/martlet-node/changes/members")
+        step(chance.choice([INSTALL, TIMER]), chance.choice([0, chance.randint(1, 300)]))
+        step(TIMER)
+    eventually(lambda: machine.reached_by_pod(ALLOWED))
+    assert machine("getent ahostsv4 martlet.internal")
+    assert step(TIMER) == "", "a second run has nothing to do"
+
+    if chance.random() < 0.5:
+        undo = add_native_rule(machine, chance.choice(NATIVE_RULES))
+        table = machine.rules("table ip filter")
+        for script, status in [(TIMER, 0), (TIMER, 0), (REMOVE, 1)][: chance.randint(2, 3)]:
+            said = step(script, status=status)
+            assert machine.rules("table ip filter") == table
+            assert "cannot list all rules of the table filter" in said
+        machine(undo)
+
+    step(REMOVE, chance.randint(1, 600))
+    step(REMOVE)
+    assert machine(f"cat {VOLUME}/database /var/lib/martlet/log/segment") == "orders\n"
+    if has_inner_mount:
+        assert "nas is mounted" in step(f"{REMOVE} --delete-data", status=1)
+        machine(f"test -s {VOLUME}/database; umount {VOLUME}/nas")
+    step(f"{REMOVE} --delete-data", chance.randint(1, 200))
+    step(f"{REMOVE} --delete-data")
+    assert machine.state() == before
+
+
+def test_later_settings_outlast_a_second_run_and_the_removal(machine):
+    machine(INSTALL)
+    machine(
+        "printf 'net.ipv4.ip_forward = 1' >/etc/sysctl.d/vpn.conf; echo [debug] >>/etc/martlet-node/containerd.toml"
+    )
+    for script in (INSTALL, REMOVE):
+        machine(script)
+        assert machine("tail -qn 1 /proc/sys/net/ipv4/ip_forward /etc/martlet-node/containerd.toml") == "1\n[debug]\n"
+
+
+def test_a_removed_node_takes_a_new_name_unless_it_has_volumes(machine):
+    name = STEPS + "choose_name; echo $node"
+    machine(INSTALL + "; hostname two")
+    assert machine(name) == "one\n"
+    machine(REMOVE)
+    assert machine(name) == "two\n"
+    assert machine(f"mkdir -p {VOLUME}" + name) == "one\n"
+
+
+def test_the_address_is_the_one_that_reaches_the_server(machine):
+    def address(change: str) -> str:
+        script = f"cd /var/lib/martlet-node/changes; {change}; {TIMER}; cat kubelet.env"
+        return machine(script).strip().rpartition("=")[2]
+
+    machine(INSTALL)
+    assert address(f"echo {ALLOWED} >server; touch follows-route") == "203.0.113.7"
+    assert address("ip address flush dev eth1; ip address add 203.0.113.9/24 dev eth1") == "203.0.113.9"
+    assert address(f"ip route add unreachable {ALLOWED}") == "203.0.113.9"
+    assert address("echo 198.51.100.15 >node-ip") == "198.51.100.15"
+    assert "does not have the address 192.0.2.1" in machine.run("martlet setup --dry-run --node-ip 192.0.2.1").stderr
+
+
+@needs_kubernetes
+def test_the_node_reports_its_ports_and_what_cannot_be_read(machine):
+    def kubectl(*words: str, stdin: str = "") -> str:
+        files = [f"--kubeconfig={machine.root}/run/data/admin.kubeconfig", f"--cache-dir={machine.root}/run/cache"]
+        command = [*machine.on_network, KUBERNETES / "kubectl", *files, *words]
+        return subprocess.run(command, input=stdin, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+    def report() -> dict[str, str]:
+        machine(TIMER)
+        return json.loads(kubectl("get", "node/one", "-o=jsonpath={.metadata.annotations}"))
+
+    machine(INSTALL)
+    machine.serve()
+    node = "{apiVersion: v1, kind: Node, metadata: {name: one}, spec: {podCIDR: 10.244.0.0/24}}"
+    kubectl("create", "--validate=false", "-f", "-", stdin="---\n" + node)
+    machine("cp /run/data/admin.kubeconfig /etc/kubernetes/kubelet.conf; rm -rf /etc/ssh")
+    for port in ("80/TCP", "1194/UDP", "51820/UDP"):
+        machine.listen(port)
+    assert report()["martlet.dev/host-ports"] == "80/TCP,1194/UDP"
+
+    undo = add_native_rule(machine, NATIVE_RULES[0])
+    cni = "/etc/cni/net.d/50-martlet.conflist"
+    machine(f"printf '\\0' >>/etc/hosts; echo , >>{cni}")
+    before = machine.state()
+    reported = report()
+    assert reported["martlet.dev/host-ports"] == "80/TCP,1194/UDP,51820/UDP"
+    doctor = machine.run("martlet doctor --json --kubeconfig /run/data/admin.kubeconfig").stdout
+    checks = machine.run("martlet setup --dry-run").stderr
+    for said in (reported["martlet.dev/setup-problems"], doctor, checks):
+        assert "cannot list all rules of the table filter" in said and "/etc/hosts has null bytes" in said
+    assert f"{cni} is not JSON" in doctor
+    assert machine.state() == before
+    machine(f"{undo}; truncate --size=-1 /etc/hosts; rm {cni}")
+    assert "martlet.dev/setup-problems" not in report()
