@@ -125,7 +125,7 @@ def make_untidy(machine: UsedMachine, chance: random.Random) -> list[str]:
     return denied
 
 
-@pytest.mark.parametrize("seed", seeds(range(100 if are_all() else 6)))
+@pytest.mark.parametrize("seed", seeds(range(100) if are_all() else [0, 1, 2, 3, 9, 16]))
 def test_the_machine_is_as_before(machine, seed):
     chance = random.Random(seed)
     denied = make_untidy(machine, chance)

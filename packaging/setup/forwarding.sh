@@ -3,12 +3,14 @@
 
 ipv4=/proc/sys/net/ipv4
 
+users_forward_rules() { iptables --wait --list-rules FORWARD | awk '$1 == "-A" && $NF !~ /^(KUBE|MARTLET)-/'; }
+
 start_forwarding() {
     [ "$(cat "$ipv4/ip_forward")" = 0 ] || return 0
     # Docker sets this policy only if it finds forwarding off. The kubelet starts after it, unless it starts on demand.
     if command -v dockerd >/dev/null && ! systemctl is-active --quiet docker \
         && [[ $(iptables-save -t filter) = *$'\n:FORWARD ACCEPT '*$'\nCOMMIT'* ]]; then
-        remember "$changes/forward-policy" ACCEPT
+        users_forward_rules | put "$changes/forward-policy"
         iptables --wait --policy FORWARD DROP
     fi
     # Each change of ip_forward resets these.
@@ -36,7 +38,7 @@ restore_route_localnet() {
 }
 
 restore_forwarding() {
-    local name value bridges=(/sys/class/net/*/bridge)
+    local name value rules bridges=(/sys/class/net/*/bridge)
     # Docker, virtual machines or a VPN may have come to depend on it.
     [[ $(recall "$changes/ip_forward") = 0 && ${#bridges[@]} = 0 ]] || return 0
     [ "$(configured 'ip_forward|conf/all/forwarding')" != 1 ] || return 0
@@ -45,7 +47,10 @@ restore_forwarding() {
         [ ! -e "$ipv4/$name" ] || echo "$value" >"$ipv4/$name"
     done < <(recall "$changes/with-forwarding")
     [ "$(configured conf/all/accept_redirects)" != 0 ] || echo 0 >"$ipv4/conf/all/accept_redirects"
-    # A firewall that was started since then has the same policy, and rules.
-    [[ ! -e $changes/forward-policy || $(iptables --wait --list-rules FORWARD) != "-P FORWARD DROP" ]] \
-        || iptables --wait --policy FORWARD ACCEPT
+    [ -e "$changes/forward-policy" ] || return 0
+    # Rules that were added since then may rely on the policy.
+    if rules=$(users_forward_rules) && [ "$rules" = "$(cat "$changes/forward-policy")" ]; then
+        iptables --wait --policy FORWARD ACCEPT
+    else say "keeping the policy of the chain FORWARD, whose rules have changed since the setup"
+    fi
 }
