@@ -606,9 +606,9 @@ targets += group(
         tests(
             "Moves",
             uses: """
-                APIClient APIErrors Controllers Kubernetes Moves Scheduler SchedulerEngine SeededRandomness StrategyHost
-                Wire
-                """),
+                APIClient APIErrors CaseFiles Controllers Kubernetes Moves Scheduler SchedulerEngine SeededRandomness
+                StrategyHost Wire
+                """, data: ["Cases"]),
         tests(
             "Scheduler",
             uses: """
