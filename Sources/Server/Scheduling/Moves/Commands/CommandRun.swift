@@ -249,7 +249,7 @@ struct CommandRun<Cluster: CommandedCluster> {
     private func reasonToStay(of pod: MoveReport.Pod) -> String? {
         if terminating.contains(pod.uid) { return "it is still terminating" }
         let progress: RebalanceProgress = rebalancer.progress
-        if let obstacle = progress.running.first(where: { $0.move.uid == pod.uid })?.obstacle {
+        if let obstacle = progress.running.first(where: { $0.move.uid == pod.uid })?.obstacle?.message {
             return pod.way == .surge && pod.to.isEmpty && !pod.reason.isEmpty ? "\(obstacle) (\(pod.reason))" : obstacle
         }
         let delay: (message: String, isLasting: Bool)? = progress.unplaced.delays[pod.uid]
@@ -285,5 +285,5 @@ struct CommandRun<Cluster: CommandedCluster> {
 }
 
 extension RunningMove {
-    var waitingLine: String? { obstacle.map { "waiting: pod \(move.pod) stays while \($0)" } }
+    var waitingLine: String? { obstacle.map { "waiting: pod \(move.pod) stays while \($0.message)" } }
 }

@@ -357,12 +357,13 @@ extension RebalanceProgress {
     }
 
     /// Follows a surge that another process has begun.
-    mutating func adopt(_ surge: Surge) {
-        let record: SurgeRecord = surge.record
-        guard !running.contains(where: { $0.surge?.record == record }) else { return }
-        running.append(
-            RunningMove(move: record.move, owner: record.setUID, startedAt: surge.startedAt, phase: .surging(surge)))
-        note(.adopted, of: record.move, now: surge.startedAt)
+    mutating func adopt(_ entry: RunningMove) {
+        let isKnown: Bool = running.contains {
+            $0.move.uid == entry.move.uid && (entry.surge == nil || $0.surge?.record == entry.surge?.record)
+        }
+        guard !isKnown else { return }
+        running.append(entry)
+        note(.adopted, of: entry.move, now: entry.startedAt)
     }
 
     /// Stores the new state of a surge, or the first one of a move that has begun.
@@ -371,24 +372,18 @@ extension RebalanceProgress {
         guard let index = running.firstIndex(where: { $0.move == record.move && $0.surge?.record ?? record == record })
         else { return }
         if running[index].phase == .reserved { note(.tookEffect, of: record.move, now: now) }
-        running[index].phase = .surging(surge)
-        if !surge.isToldToWait { lastSurges[record.move.pod.namespace] = now }
-    }
-
-    mutating func adopt(_ detachment: Detachment) {
-        let record: DetachmentRecord = detachment.record
-        guard !running.contains(where: { $0.move.uid == record.move.uid }) else { return }
-        running.append(
-            RunningMove(
-                move: record.move, owner: record.setUID, startedAt: detachment.startedAt, phase: .detached(detachment)))
-        note(.adopted, of: record.move, now: detachment.startedAt)
+        store(.surging(surge), at: index, now: now)
     }
 
     mutating func update(_ detachment: Detachment, now: Timestamp) {
-        let move: PodMove = detachment.record.move
-        guard let index = running.firstIndex(where: { $0.move == move }) else { return }
-        running[index].phase = .detached(detachment)
-        if !detachment.isToldToWait { lastSurges[move.pod.namespace] = now }
+        guard let index = running.firstIndex(where: { $0.move == detachment.record.move }) else { return }
+        store(.detached(detachment), at: index, now: now)
+    }
+
+    private mutating func store(_ phase: RunningMove.Phase, at index: Int, now: Timestamp) {
+        running[index].phase = phase
+        if let obstacle = running[index].obstacle, obstacle.setback == nil { return }
+        lastSurges[running[index].move.pod.namespace] = now
     }
 
     mutating func note(_ read: RunningMove.Read, of entry: RunningMove) {

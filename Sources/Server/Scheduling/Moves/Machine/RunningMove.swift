@@ -75,7 +75,7 @@ struct RunningMove: Equatable, Sendable {
     var detachment: Detachment? { if case .detached(let detachment) = phase { detachment } else { nil } }
     var lease: SurgeLease? { surge?.lease ?? detachment?.lease }
     /// What the old pod of a surge is waiting for, besides its replacement's start.
-    var obstacle: String? { surge?.obstacle ?? detachment?.obstacle }
+    var obstacle: SurgeObstacle? { surge?.obstacle ?? detachment?.obstacle }
 
     /// Its name, once it has a node.
     var replacement: String? {
@@ -127,7 +127,7 @@ extension RunningMove {
         var message = MartletSchedulingV1.PodMove(move)
         if move.surges {
             // Given the controller, the ReplicaSet controller of an older member would add a pod of its own.
-            message.phase = surge?.handedOverAt == nil ? Surge.startingPhase : Surge.retiringPhase
+            message.phase = surge?.isHandedOver == true ? Surge.retiringPhase : Surge.startingPhase
         } else {
             message.phase = replacement == nil ? EvictionFirst.phase : "Starting"
             message.controllerUID = owner

@@ -10,8 +10,20 @@ import Wire
 struct Detachment: Equatable, Sendable {
     /// How long a new pod waits for a node, which an autoscaler may have to add.
     static let placementMax: Duration = .seconds(180)
-    /// How long a proven replacement waits for anything but a 429, and how long giving the old pod back is tried.
-    private static let blockedMax: Duration = .seconds(120)
+    /// How long giving the old pod back is tried.
+    private static let undoingMax: Duration = .seconds(120)
+
+    enum Phase: Equatable, Sendable {
+        /// The patch of the old pod has got no response.
+        case requested
+        /// The scheduler has found no node for the replacement.
+        case unschedulable
+        /// No replacement has passed its probation.
+        case starting
+        case proven
+        case blocked(SurgeObstacle)
+        case undoing(result: RunningMove.Step, since: Timestamp)
+    }
 
     struct Observation {
         /// As the API server has just returned it; nil if it is gone.
@@ -34,28 +46,13 @@ struct Detachment: Equatable, Sendable {
         case end(RunningMove.Step)
     }
 
-    /// The replacement's time of readiness, by the kubelet and by this process.
-    private struct Readiness: Equatable, Sendable {
-        var uid: String
-        var transition: Timestamp?
-        var since: Timestamp
-    }
-
     let record: DetachmentRecord
     /// When this process began to follow it.
     let startedAt: Timestamp
-    /// Why it is being undone.
-    var ending: RunningMove.Step?
-    /// Why the old pod stays for now.
-    var obstacle: String?
-    /// Whether that is a 429 for which the move waits without a limit.
-    var isToldToWait: Bool = false
-    /// Whether the old pod is known to have been detached.
-    var isDetached: Bool = true
+    var phase: Phase = .starting
     private(set) var lease: SurgeLease = SurgeLease()
-    private var readiness: Readiness?
+    private var probation: Probation = Probation()
     private var placedAt: Timestamp?
-    private var undoneSince: Timestamp?
     private var replicas: Int?
 
     init(_ record: DetachmentRecord, startedAt: Timestamp) {
@@ -65,58 +62,68 @@ struct Detachment: Equatable, Sendable {
 
     private var move: PodMove { record.move }
 
+    /// Why the old pod stays for now.
+    var obstacle: SurgeObstacle? {
+        switch phase {
+        case .blocked(let obstacle): obstacle
+        case .unschedulable: SurgeObstacle("no node has room for its replacement", then: .ofReplacements)
+        case .requested, .starting, .proven, .undoing: nil
+        }
+    }
+
+    private var result: RunningMove.Step? { if case .undoing(let result, _) = phase { result } else { nil } }
+
     mutating func step(_ seen: Observation, now: Timestamp) -> Action {
         let replacements: [CoreV1.Pod] = seen.pods.filter(record.isReplacement)
         // After a scale-up, there are several, and any of them will do.
         let new: CoreV1.Pod? =
-            replacements.first { $0.metadata.uid == readiness?.uid && $0.isReady }
+            replacements.first { $0.metadata.uid == probation.readyUID && $0.isReady }
             ?? replacements.first { $0.isReady } ?? replacements.first { !$0.spec.nodeName.isEmpty }
             ?? replacements.first
-        follow(new, seen, now: now)
+        if new?.spec.nodeName.isEmpty == false { placedAt = placedAt ?? now }
+        let healthy: CoreV1.Pod? = new.flatMap { seen.failedNodes.contains($0.spec.nodeName) ? nil : $0 }
+        probation.observe(healthy, of: seen.owner, wanted: seen.probation, now: now)
         guard let old = seen.old, old.metadata.uid == move.uid, !old.metadata.isBeingDeleted else {
-            guard let new, !new.spec.nodeName.isEmpty, ending == nil else { return .end(ending ?? .forget) }
+            guard let new, !new.spec.nodeName.isEmpty, result == nil else { return .end(result ?? .forget) }
             return .end(.complete(replacement: new.metadata.name, node: new.spec.nodeName, isSourceFree: false))
         }
-        guard DetachmentRecord(on: old) == record else {
-            // A request without a response may still arrive.
-            if !isDetached, now - startedAt < RunningMove.responseDurationMax { return .wait }
-            return .end(ending ?? cancelled("it is back in its ReplicaSet"))
-        }
-        isDetached = true
+        guard DetachmentRecord(on: old) == record else { return notDetached(now: now) }
         lease.observe(old, now: now)
         if lease.isHeldByOther(now: now) { return seen.isWanted ? .wait : .end(.forget) }
-        ending = ending ?? failure(of: new, replacing: old, seen, now: now) ?? cancellation(seen)
-        guard ending == nil else {
-            let since: Timestamp = undoneSince ?? now
-            undoneSince = since
-            if now - since > Self.blockedMax {
-                return .end(.stays(move, "it cannot be given back to its ReplicaSet; run the command again", .ofPod))
-            }
-            return .giveBack(old, discarding: old.isReady && seen.isSourceHealthy ? replacements : [])
+        phase = nextPhase(of: old, new, seen, now: now)
+        let eviction: Action = new.map { .evict(replacement: $0) } ?? .wait
+        switch phase {
+        case .requested, .unschedulable, .starting: return lease.isDue(now: now) ? .renew(old) : .wait
+        case .proven: return eviction
+        case .blocked: return lease.isDue(now: now) ? .renew(old) : eviction
+        case .undoing(_, let since): return undoing(old, replacements, seen, for: now - since)
         }
-        guard let new, provenFor(seen, now: now) != nil else { return lease.isDue(now: now) ? .renew(old) : .wait }
-        return obstacle != nil && lease.isDue(now: now) ? .renew(old) : .evict(replacement: new)
     }
 
-    private mutating func follow(_ new: CoreV1.Pod?, _ seen: Observation, now: Timestamp) {
-        if new?.spec.nodeName.isEmpty == false { placedAt = placedAt ?? now }
-        guard let new, let ready = new.trueReadyCondition, !seen.failedNodes.contains(new.spec.nodeName) else {
-            readiness = nil
-            obstacle = new?.unschedulability == nil ? nil : "no node has room for its replacement"
-            return
+    private mutating func nextPhase(of old: CoreV1.Pod, _ new: CoreV1.Pod?, _ seen: Observation, now: Timestamp) -> Phase {
+        guard result == nil else { return phase }
+        if let result = failure(of: new, replacing: old, seen, now: now) ?? cancellation(seen) {
+            return .undoing(result: result, since: now)
         }
-        guard readiness?.uid != new.metadata.uid || readiness?.transition != ready.lastTransitionTime else { return }
-        readiness = Readiness(uid: new.metadata.uid, transition: ready.lastTransitionTime, since: now)
-        obstacle = nil
+        guard let waited = probation.passedFor(now: now) else {
+            return new?.unschedulability == nil ? .starting : .unschedulable
+        }
+        guard case .blocked(let obstacle) = phase else { return .proven }
+        guard waited > SurgeObstacle.durationMax, let setback = obstacle.setback else { return phase }
+        return .undoing(result: .stays(move, obstacle.message, setback), since: now)
     }
 
-    /// For how long the replacement has been past its probation; nil if it is not.
-    private func provenFor(_ seen: Observation, now: Timestamp) -> Duration? {
-        readiness.map { now - $0.since - probation(seen) }.flatMap { $0 >= .zero ? $0 : nil }
+    private func notDetached(now: Timestamp) -> Action {
+        // A request without a response may still arrive.
+        if phase == .requested, now - startedAt < RunningMove.responseDurationMax { return .wait }
+        return .end(result ?? cancelled("it is back in its ReplicaSet"))
     }
 
-    private func probation(_ seen: Observation) -> Duration {
-        max(seen.probation, .seconds(seen.owner?.minReadySeconds ?? 0))
+    private func undoing(_ old: CoreV1.Pod, _ replacements: [CoreV1.Pod], _ seen: Observation, for time: Duration) -> Action {
+        guard time <= Self.undoingMax else {
+            return .end(.stays(move, "it cannot be given back to its ReplicaSet; run the command again", .ofPod))
+        }
+        return .giveBack(old, discarding: old.isReady && seen.isSourceHealthy ? replacements : [])
     }
 
     private func failure(
@@ -139,10 +146,8 @@ struct Detachment: Equatable, Sendable {
             let detail: String = new.unschedulability.map { " (\($0))" } ?? ""
             return now - startedAt > patience ? .stays(move, reason + detail, .ofReplacements) : nil
         }
-        guard let waited = provenFor(seen, now: now) else {
-            return age > limit + probation(seen) ? .late(move, after: limit) : nil
-        }
-        return waited > Self.blockedMax && !isToldToWait ? obstacle.map { .stays(move, $0, .ofPod) } : nil
+        let isLate: Bool = probation.passedFor(now: now) == nil && age > limit + probation.duration
+        return isLate ? .late(move, after: limit) : nil
     }
 
     private mutating func cancellation(_ seen: Observation) -> RunningMove.Step? {

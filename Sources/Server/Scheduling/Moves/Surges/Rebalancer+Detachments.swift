@@ -29,7 +29,7 @@ extension Rebalancer {
                 return report(progress.abandon(move, message, setback, now: now))
             }
             cluster.warn("it is not known whether pod \(move.pod) was detached: \(error.message)")
-            detachment?.isDetached = false
+            detachment?.phase = .requested
         }
         if let detachment { progress.update(detachment, now: now) }
     }
@@ -70,18 +70,17 @@ extension Rebalancer {
 
     private mutating func evict(for new: CoreV1.Pod, _ detachment: inout Detachment) async {
         let move: PodMove = detachment.record.move
-        detachment.isToldToWait = false
-        detachment.obstacle = await outageObstacle(to: move, replacedBy: new)
-        guard detachment.obstacle == nil else { return }
+        detachment.phase = await outageObstacle(to: move, replacedBy: new).map { .blocked($0) } ?? .proven
+        guard detachment.phase == .proven else { return }
         switch await evict(move, nil) {
         case .evicted, .notInTurn: break
-        case .unknown: detachment.obstacle = "its eviction gets no response"
+        case .unknown: detachment.phase = .blocked(SurgeObstacle("its eviction gets no response", then: .ofPod))
         case .rejected(let error):
             if error.isNotFound || error.isConflict { return }
             let reason: String = "it cannot be evicted: \(error.message)"
-            detachment.obstacle = reason
-            detachment.isToldToWait = error.code == 429 && progress.terms(of: move).waitsForWebhooks
-            if error.code != 429 { detachment.ending = .stays(move, reason, .ofPod) }
+            let waits: Bool = error.code == 429 && progress.terms(of: move).waitsForWebhooks
+            detachment.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .ofPod))
+            if error.code != 429 { detachment.phase = .undoing(result: .stays(move, reason, .ofPod), since: now) }
         }
     }
 

@@ -20,9 +20,13 @@ extension Rebalancer {
         }
         for var record in pods.compactMap(SurgeRecord.init(on:)) {
             record.move.isDrain = record.mover == .policy && cluster.markedNodes.leaving.contains(record.move.from)
-            progress.adopt(Surge(record, startedAt: now))
+            let surge: Surge = Surge(record, startedAt: now)
+            progress.adopt(RunningMove(move: record.move, owner: record.setUID, startedAt: now, phase: .surging(surge)))
         }
-        for record in pods.compactMap(DetachmentRecord.init(on:)) { progress.adopt(Detachment(record, startedAt: now)) }
+        for record in pods.compactMap(DetachmentRecord.init(on:)) {
+            let phase: RunningMove.Phase = .detached(Detachment(record, startedAt: now))
+            progress.adopt(RunningMove(move: record.move, owner: record.setUID, startedAt: now, phase: phase))
+        }
         return true
     }
 
@@ -60,7 +64,7 @@ extension Rebalancer {
             }
             if error.isRejection { return report(progress.abandon(move, message, .ofWay, now: now)) }
             cluster.warn("it is not known whether pod \(move.pod) has a replacement: \(error.message)")
-            surge.isCreated = false
+            surge.phase = .requested
         }
         progress.update(surge, now: now)
     }
@@ -111,12 +115,12 @@ extension Rebalancer {
     }
 
     /// Why the old pod of a surge is still needed, given the labels that its replacement really has.
-    func outageObstacle(to move: PodMove, replacedBy new: CoreV1.Pod) async -> String? {
+    func outageObstacle(to move: PodMove, replacedBy new: CoreV1.Pod) async -> SurgeObstacle? {
         let labels: Labels = cluster.describe(new).labels
         guard let lost = await ask({ $0.unacceptedOutage(by: move, replacement: labels, $1) }) else {
-            return "the scheduler is stopping"
+            return SurgeObstacle("the scheduler is stopping", then: .ofPod)
         }
-        return lost.map { "its removal would cause downtime of \($0)" }
+        return lost.map { SurgeObstacle("its removal would cause downtime of \($0)", then: .ofPod) }
     }
 
     /// Returns the result if the surge is over.
@@ -154,17 +158,15 @@ extension Rebalancer {
         } catch {
             guard error.isRejection, ![404, 409, 429].contains(error.code) else { throw error }
             let reason: String = "its replacement cannot be changed: \(error.message)"
-            surge.ending = .stays(surge.record.move, reason, .ofWay)
+            surge.phase = .undoing(result: .stays(surge.record.move, reason, .ofWay))
         }
     }
 
     /// The ReplicaSet deletes the old pod, so a dry run of its eviction asks budgets and webhooks.
     private func retire(_ old: CoreV1.Pod, for new: CoreV1.Pod, _ surge: inout Surge) async throws(APIError) {
         let move: PodMove = surge.record.move
-        surge.isToldToWait = false
-        surge.obstacle = await outageObstacle(to: move, replacedBy: new)
-        surge.causesOutage = surge.obstacle != nil
-        if surge.causesOutage { return }
+        surge.phase = await outageObstacle(to: move, replacedBy: new).map { .blocked($0) } ?? .proven
+        guard surge.phase == .proven else { return }
         var refused: (text: String, setback: Setback) = ("it cannot be evicted", .ofPod)
         do throws(APIError) {
             try await cluster.evict(move, isDryRun: true)
@@ -173,10 +175,10 @@ extension Rebalancer {
         } catch {
             if error.isConflict || error.isNotFound { return }
             let reason = "\(refused.text): \(error.message)"
-            surge.obstacle = reason
+            let waits: Bool = error.code == 429 && progress.terms(of: move).waitsForWebhooks
+            surge.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .ofWay))
             guard error.isRejection else { throw error }
-            surge.isToldToWait = error.code == 429 && progress.terms(of: move).waitsForWebhooks
-            if error.code != 429 { surge.ending = .stays(move, reason, refused.setback) }
+            if error.code != 429 { surge.phase = .undoing(result: .stays(move, reason, refused.setback)) }
         }
     }
 

@@ -10,8 +10,18 @@ import Wire
 struct Surge: Equatable, Sendable {
     static let startingPhase = "Surging"
     static let retiringPhase = "Retiring"
-    /// How long a replacement that has passed its probation waits for a budget, or for the other replicas.
-    private static let blockedMax = Duration.seconds(120)
+
+    enum Phase: Equatable, Sendable {
+        /// The creation of the replacement has got no response.
+        case requested
+        /// The replacement has not passed its probation.
+        case starting
+        case proven
+        case blocked(SurgeObstacle)
+        /// The ReplicaSet controls the replacement. The result is that of an undoing that has kept the replacement.
+        case handedOver(at: Timestamp, result: RunningMove.Step?)
+        case undoing(result: RunningMove.Step)
+    }
 
     struct Observation {
         /// As the API server has just returned them; nil if they are gone.
@@ -41,24 +51,11 @@ struct Surge: Equatable, Sendable {
     let record: SurgeRecord
     /// When this process began to follow it. Only its own clock counts, since those of nodes may differ.
     let startedAt: Timestamp
-    /// Why the surge is being undone.
-    var ending: RunningMove.Step?
-    /// Why the old pod may not be evicted now.
-    var obstacle: String?
-    /// Whether that is a 429 for which the move waits without a limit.
-    var isToldToWait: Bool = false
-    /// Whether it is an outage, which no other way would avoid.
-    var causesOutage: Bool = false
-    private(set) var handedOverAt: Timestamp?
-    /// Whether the replacement is known to have been created.
-    var isCreated = true
+    var phase: Phase = .starting
     /// Only commands need it, since the policy has one leader.
     private(set) var lease: SurgeLease = SurgeLease()
-    private var readySince: Timestamp?
-    /// The kubelet's time of that, which reveals an interruption between two observations.
-    private var readyTransition: Timestamp?
+    private var probation: Probation = Probation()
     private var replicas: Int?
-    private var hasStepped: Bool = false
 
     init(_ record: SurgeRecord, startedAt: Timestamp) {
         self.record = record
@@ -67,6 +64,10 @@ struct Surge: Equatable, Sendable {
 
     private var move: PodMove { record.move }
 
+    /// Why the old pod may not be evicted now.
+    var obstacle: SurgeObstacle? { if case .blocked(let obstacle) = phase { obstacle } else { nil } }
+    var isHandedOver: Bool { if case .handedOver = phase { true } else { false } }
+
     mutating func step(_ observed: Observation, now: Timestamp) -> Action {
         var seen: Observation = observed
         let remaining: CoreV1.Pod? = seen.old?.metadata.uid == move.uid ? seen.old : nil
@@ -74,83 +75,91 @@ struct Surge: Equatable, Sendable {
         seen.new = seen.new.flatMap {
             $0.metadata.isBeingDeleted || $0.metadata.annotation(MoveAnnotation.replaces) != move.uid ? nil : $0
         }
-        isCreated = isCreated || seen.new != nil
-        let ready: CoreV1.PodCondition? = seen.surroundings.isTargetHealthy ? seen.new?.trueReadyCondition : nil
-        if ready?.lastTransitionTime != readyTransition { readySince = nil }
-        readySince = ready == nil ? nil : readySince ?? now - (hasStepped ? .zero : seen.newUnchangedFor)
-        hasStepped = true
-        readyTransition = ready?.lastTransitionTime
-        if let new = seen.new, new.metadata.controllerReference?.uid != record.setUID {
-            return step(ofLeased: new, seen, now: now)
+        probation.observe(
+            seen.surroundings.isTargetHealthy ? seen.new : nil, of: seen.owner, wanted: seen.probation,
+            unchangedFor: seen.newUnchangedFor, now: now)
+        guard let new = seen.new else { return withoutReplacement(seen, now: now) }
+        if new.metadata.controllerReference?.uid == record.setUID {
+            return handedOver(new, seen, isOldPodGone: remaining == nil, now: now)
         }
-        if let new = seen.new, record.isRecorded(on: new) { return .unmark(new) }
-        if seen.new != nil { handedOverAt = handedOverAt ?? now }
-        if let old = seen.old { return step(ofSurviving: old, seen, now: now) }
-        guard let new = seen.new else { return .end(ending ?? .forget) }
-        if let failure = failure(of: new, seen, now: now) { return .end(failure) }
-        guard seen.isWanted else { return .end(.forget) }
-        // A waiting pod keeps its reservation until the old pod has released the room.
-        let holdsRoom: Bool = move.makesRoomFor != nil && remaining != nil
-        guard provenFor(seen, now: now) != nil, !seen.surroundings.isOldPodActive else { return .wait }
-        if holdsRoom, now - (handedOverAt ?? now) < RunningMove.terminationMax { return .wait }
-        return .end(
-            .complete(replacement: record.replacement, node: move.to, isSourceFree: seen.surroundings.isSourceFree))
-    }
-
-    /// Leaves the extra pod of another run to that run, and so to its probation.
-    private mutating func step(ofLeased new: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> Action {
         guard record.mover == .command else { return step(ofExtra: new, seen, now: now) }
+        // The extra pod of another run is left to that run, and so to its probation.
         lease.observe(new, now: now)
         if lease.isHeldByOther(now: now) { return seen.isWanted ? .wait : .end(.forget) }
         let action: Action = step(ofExtra: new, seen, now: now)
-        let goesOn: Bool = ending == nil && seen.old != nil && (action == .wait || obstacle != nil)
+        let goesOn: Bool = seen.old != nil && (action == .wait || obstacle != nil)
         return goesOn && lease.isDue(now: now) ? .renew(new) : action
+    }
+
+    /// nil unless the surge is being undone.
+    private var result: RunningMove.Step? {
+        switch phase {
+        case .undoing(let result): result
+        case .handedOver(_, let result): result
+        case .requested, .starting, .proven, .blocked: nil
+        }
     }
 
     /// The ReplicaSet does not control the replacement yet.
     private mutating func step(ofExtra new: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> Action {
-        let isOldServing: Bool = seen.old?.isReady == true && seen.surroundings.isSourceHealthy
-        let failure: RunningMove.Step? = failure(of: new, seen, now: now)
-        ending = ending ?? failure ?? cancellation(seen, isOldServing: isOldServing)
-        let wanted: Int = seen.owner?.replicas ?? 0
+        phase = nextPhase(ofExtra: new, seen, now: now)
+        guard let old = seen.old else { return undoing(new, seen, now: now) }
+        switch phase {
+        case .requested, .starting: return .wait
+        case .proven: return .retire(old: old, new: new)
+        case .blocked: return seen.isComplete ? .retire(old: old, new: new) : .wait
+        case .undoing, .handedOver: return undoing(new, seen, now: now)
+        }
+    }
+
+    private mutating func nextPhase(ofExtra new: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> Phase {
+        if let result = result ?? failure(of: new, seen, now: now) ?? cancellation(seen) {
+            return .undoing(result: result)
+        }
+        guard let waited = probation.passedFor(now: now) else { return .starting }
+        let incomplete: SurgeObstacle = SurgeObstacle("its workload is not fully ready", then: .ofWay)
+        guard seen.old != nil, let obstacle = seen.isComplete ? obstacle : incomplete else { return .proven }
+        guard waited > SurgeObstacle.durationMax, let setback = obstacle.setback else { return .blocked(obstacle) }
+        return .undoing(result: .stays(move, obstacle.message, setback))
+    }
+
+    /// Keeps the extra pod only if its workload needs it.
+    private func undoing(_ new: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> Action {
         let others: Int = seen.surroundings.servingOthers
-        if ending == nil, let old = seen.old {
-            guard let waited = provenFor(seen, now: now) else { return .wait }
-            // Otherwise, the ReplicaSet would delete an unready pod instead of the old one.
-            let isComplete: Bool = !isOldServing || others >= wanted - 1
-            if !isComplete { obstacle = "its workload is not fully ready" }
-            guard waited > Self.blockedMax, let obstacle, !isComplete || !isToldToWait else {
-                return isComplete ? .retire(old: old, new: new) : .wait
-            }
-            ending = .stays(move, obstacle, isComplete && causesOutage ? .ofPod : .ofWay)
-        }
-        let isNewServing: Bool = readySince != nil
+        let isNewServing: Bool = probation.readyUID != nil
         let isNeeded: Bool =
-            failure == nil
-            ? !isOldServing || isNewServing && others + 1 < wanted : isNewServing && !isOldServing && others == 0
-        guard isNeeded, wanted > 0 else { return .delete(new) }
-        return .handOver(old: isOldServing ? nil : seen.old, new: new)
+            failure(of: new, seen, now: now) == nil
+            ? !seen.isOldServing || isNewServing && others + 1 < seen.replicas
+            : isNewServing && !seen.isOldServing && others == 0
+        guard isNeeded, seen.replicas > 0 else { return .delete(new) }
+        return .handOver(old: seen.isOldServing ? nil : seen.old, new: new)
     }
 
-    /// The replacement has been handed over or is gone, and the old pod still runs.
-    private func step(ofSurviving old: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> Action {
-        if record.isRecorded(on: old) {
-            let isPending: Bool = seen.new != nil && now - (handedOverAt ?? now) < RunningMove.responseDurationMax
-            return isPending ? .wait : .unmark(old)
+    private mutating func handedOver(_ new: CoreV1.Pod, _ seen: Observation, isOldPodGone: Bool, now: Timestamp)
+        -> Action
+    {
+        if record.isRecorded(on: new) { return .unmark(new) }
+        let since: Timestamp = if case .handedOver(let at, _) = phase { at } else { now }
+        phase = .handedOver(at: since, result: result)
+        if let old = seen.old {
+            guard record.isRecorded(on: old) else { return .end(result ?? cancelled("its ReplicaSet has kept it")) }
+            return now - since < RunningMove.responseDurationMax ? .wait : .unmark(old)
         }
+        if let failure = failure(of: new, seen, now: now) { return .end(failure) }
+        guard seen.isWanted else { return .end(.forget) }
+        guard probation.passedFor(now: now) != nil, !seen.surroundings.isOldPodActive else { return .wait }
+        // A waiting pod keeps its reservation until the old pod has released the room.
+        if move.makesRoomFor != nil, !isOldPodGone, now - since < RunningMove.terminationMax { return .wait }
+        return .end(
+            .complete(replacement: record.replacement, node: move.to, isSourceFree: seen.surroundings.isSourceFree))
+    }
+
+    private func withoutReplacement(_ seen: Observation, now: Timestamp) -> Action {
+        guard let old = seen.old else { return .end(result ?? .forget) }
+        if record.isRecorded(on: old) { return .unmark(old) }
         // A request without a response may still arrive.
-        if !isCreated, now - startedAt < RunningMove.responseDurationMax { return .wait }
-        let reason: String = seen.new == nil ? "its replacement is gone" : "its ReplicaSet has kept it"
-        return .end(ending ?? cancelled(reason))
-    }
-
-    /// For how long the replacement has been past its probation; nil if it is not.
-    private func provenFor(_ seen: Observation, now: Timestamp) -> Duration? {
-        readySince.map { now - $0 - probation(seen) }.flatMap { $0 >= .zero ? $0 : nil }
-    }
-
-    private func probation(_ seen: Observation) -> Duration {
-        max(seen.probation, .seconds(seen.owner?.minReadySeconds ?? 0))
+        if phase == .requested, now - startedAt < RunningMove.responseDurationMax { return .wait }
+        return .end(result ?? cancelled("its replacement is gone"))
     }
 
     private func failure(of new: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> RunningMove.Step? {
@@ -159,23 +168,23 @@ struct Surge: Equatable, Sendable {
             let message = "the replacement of pod \(move.pod) has ended on \(move.to): \(new.status.reason)"
             return .giveUp(message, .ofWay)
         }
-        let old: CoreV1.Pod? = handedOverAt == nil ? seen.old : nil
+        let old: CoreV1.Pod? = isHandedOver ? nil : seen.old
         if let failure = RunningMove.Step.failure(of: new, replacing: old, in: move, age: now - startedAt) {
             return failure
         }
         let limit = Duration.seconds(seen.owner?.startSecondsMax ?? 0)
-        guard seen.owner != nil, now - startedAt > limit + probation(seen), provenFor(seen, now: now) == nil else {
+        guard seen.owner != nil, now - startedAt > limit + probation.duration, probation.passedFor(now: now) == nil else {
             return nil
         }
         return .late(move, after: limit)
     }
 
-    private mutating func cancellation(_ seen: Observation, isOldServing: Bool) -> RunningMove.Step? {
+    private mutating func cancellation(_ seen: Observation) -> RunningMove.Step? {
         guard seen.isWanted else { return .forget }
         guard let owner = seen.owner, owner.replicas > 0 else { return cancelled("its workload has changed") }
         replicas = replicas ?? owner.replicas
         // Without the old pod, the replacement is worth waiting for whatever has changed.
-        guard isOldServing else { return nil }
+        guard seen.isOldServing else { return nil }
         // An autoscaler may have added a replica because of the extra pod, and would do so at each attempt.
         if move.isDrain { replicas = max(replicas ?? 0, owner.replicas) }
         if owner.isSuperseded || owner.replicas != replicas { return cancelled("its workload has changed") }
@@ -185,4 +194,11 @@ struct Surge: Equatable, Sendable {
     private func cancelled(_ reason: String) -> RunningMove.Step {
         .stays(move, reason, .passing(.seconds(move.isDrain || record.mover == .command ? 10 : 60)))
     }
+}
+
+extension Surge.Observation {
+    fileprivate var replicas: Int { owner?.replicas ?? 0 }
+    fileprivate var isOldServing: Bool { old?.isReady == true && surroundings.isSourceHealthy }
+    /// Otherwise, the ReplicaSet would delete an unready pod instead of the old one.
+    fileprivate var isComplete: Bool { !isOldServing || surroundings.servingOthers >= replicas - 1 }
 }
