@@ -22,7 +22,7 @@ test("the card of a plan has nodes, GPUs, cost and evictions", () => {
   const before = { nodesInUse: 4, gpus: 16, gpusOfNodesInUse: 16, cost: "2.50" };
   const after = { nodesInUse: 3, gpus: 16, cost: "1.25" };
   assert.deepEqual(texts(figuresOf({ summary: { before, after, moved: 2, unschedulable: 0 } }, true)),
-    ["4 → 3 nodes good", "16 → 0 GPUs good", "2.5 → 1.25 cost good", "2 evictions", "0 lose redundancy"]);
+    ["4 → 3 nodes good", "16 → 0 GPUs good", "2.5 → 1.25 cost good", "2 moves", "0 lose redundancy"]);
 });
 
 test("a workload that ends on one node and in one zone counts once", () => {
@@ -41,11 +41,11 @@ test("moves are grouped by what they achieve", () => {
 test("the effect of a plan names its goals, and a limit that has stopped it", () => {
   const summary = { before: { nodesInUse: 3 } };
   const room = move("w", "a", "b", "ml/train");
-  assert.equal(effectOf({ summary, moves: [room] }), "1 eviction makes room for 1 pending pod.");
+  assert.equal(effectOf({ summary, moves: [room] }), "1 move makes room for 1 pending pod.");
   assert.equal(effectOf({ summary, moves: [room, move("x", "c", "b")], freedNodes: ["c"] }),
-    "2 evictions make room for 1 pending pod and free 1 of 3 nodes.");
+    "2 moves make room for 1 pending pod and free 1 of 3 nodes.");
   assert.equal(effectOf({ summary: { ...summary, minNodes: 2 }, keptNodes: [{ reason: "EvictionLimit" }] }),
-    "The plan moves no pod. A higher eviction limit may free more. The pods' requests need at least 2 nodes.");
+    "The plan moves no pod. A higher limit on moves may free more. The pods' requests need at least 2 nodes.");
 });
 
 test("another target makes another plan", () => {
@@ -58,7 +58,7 @@ test("leaving out a move gives up its goal", () => {
   const moves = [move("v", "a", "b", "ml/train"), move("w", "a", "b", "ml/train"), move("x", "c", "d")];
   const plan = { summary: { before: { nodesInUse: 3 } }, moves, freedNodes: ["c"], openedNodes: ["d"] };
   const effect = (...leftOut) => effectOf(without(plan, new Set(leftOut)));
-  assert.equal(effect(moves[0]), "2 evictions free 1 of 3 nodes. The plan starts to use 1 empty node.");
-  assert.equal(effect(moves[2]), "2 evictions make room for 1 pending pod.");
-  assert.equal(effect(moves[0], moves[2]), "1 eviction frees no node.");
+  assert.equal(effect(moves[0]), "2 moves free 1 of 3 nodes. The plan starts to use 1 empty node.");
+  assert.equal(effect(moves[2]), "2 moves make room for 1 pending pod.");
+  assert.equal(effect(moves[0], moves[2]), "1 move frees no node.");
 });

@@ -7,6 +7,7 @@ import pytest
 
 import browser
 from console import Console, Page, install_strategies, start_demo
+from moving import Cluster
 from plane import ControlPlane
 from upstream import SERVER, MixedCluster, needs_kubernetes
 from waiting import eventually
@@ -56,6 +57,23 @@ def planned_targets(page):
 
 def displayed(page, selector):
     return page.run(f"[...document.querySelectorAll({json.dumps(selector)})].map((one) => one.innerText)")
+
+
+def test_a_balancing_keeps_the_strategy_and_shows_usage(page, tmp_path):
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "1").start()
+    try:
+        cluster = Cluster(plane)
+        cluster.run("hot", "100m", annotations={"simulated.martlet.dev/cpu": "3"})
+        cluster.rebalance(mode="Plan", options={"balance": True})
+        with Console(plane.kubeconfig) as console:
+            page.show(console).go("strategies")
+            page.wait_text("Labels show usage")
+            assert page.text(".strategy[aria-pressed=true]").startswith("spread")
+            share = """import("/model/usage.js")
+                .then(({ usage }) => usage.shareOf(usage.cluster.knownNodes[0], "cpu"))"""
+            eventually(lambda: page.run(share) == 0.75)
+    finally:
+        plane.stop()
 
 
 def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp_path):
@@ -176,7 +194,7 @@ def test_forecasts_are_computed_locally_on_kubernetes(page, kubernetes):
         allow_single_replicas(page)
         page.wait_text("12 → 4", CARD)
         page.click("Review the plan…")
-        page.wait_text("2 evictions free 2 of 3 nodes", "dialog")
+        page.wait_text("2 moves free 2 of 3 nodes", "dialog")
         assert page.text("dialog .risks").count("Downtime") == 2
         assert page.text("dialog .buttons") == "Close"
         page.go("nodes?pod=default%2Fhuge")

@@ -97,7 +97,7 @@ function goalOf({ makesRoomFor, balances, from }) {
  * @param {Outcome} plan */
 export function effectOf({ moves = [], freedNodes = [], openedNodes = [], keptNodes = [], imbalances = [], summary }) {
   if (imbalances.length) return [
-    moves.length ? `${count(moves.length, "eviction")} for a better balance.` : "No move helps.",
+    moves.length ? `${count(moves.length, "move")} for a better balance.` : "No move helps.",
     ...imbalances.slice(0, imbalancesMax).map(({ subject, message, obstacle }) =>
       `${subject}: ${message}${obstacle ? `; this remains: ${obstacle}` : ""}.`),
     imbalances.length > imbalancesMax && `And ${imbalances.length - imbalancesMax} more.`,
@@ -111,9 +111,9 @@ export function effectOf({ moves = [], freedNodes = [], openedNodes = [], keptNo
   ].filter(Boolean).join(" and ") || `${free} no node`;
   const isLimited = keptNodes.some(({ reason }) => reason === "EvictionLimit");
   return [
-    moves.length ? `${count(moves.length, "eviction")} ${goals}.` : "The plan moves no pod.",
+    moves.length ? `${count(moves.length, "move")} ${goals}.` : "The plan moves no pod.",
     openedNodes.length > 0 && `The plan starts to use ${count(openedNodes.length, "empty node")}.`,
-    isLimited && "A higher eviction limit may free more.",
+    isLimited && "A higher limit on moves may free more.",
     minNodes && `The pods' requests need at least ${count(minNodes, "node")}.`,
   ].filter(Boolean).join(" ");
 }
@@ -132,7 +132,7 @@ export function figuresOf({ summary, lostRedundancy = [] }, isPlan) {
     Boolean(before.gpus) && change(before.gpusOfNodesInUse ?? 0, after.gpusOfNodesInUse ?? 0, "GPUs", "GPUs of the nodes in use"),
     before.cost !== undefined && change(Number(before.cost), Number(after.cost ?? 0), "cost", "Price of the nodes in use"),
     isPlan
-      ? { value: moved.toLocaleString("en"), label: moved === 1 ? "eviction" : "evictions", tone: "" }
+      ? { value: moved.toLocaleString("en"), label: moved === 1 ? "move" : "moves", tone: "" }
       : { value: `${after.cpuUtilization}\u00a0%`, label: "CPU", tone: "", title: "Requested CPU of the nodes in use" },
     {
       value: losers.size.toLocaleString("en"),

@@ -82,7 +82,7 @@ class Review {
         h("input", { type: "checkbox", checked: this.#isContinuous, disabled: this.#leftOut.size > 0, onchange }),
         "Keep rebalancing as the cluster changes, without further reviews"),
       h("p.hint", {}, `Starting makes ${this.inputs.strategy} the active strategy and ${extent}, `,
-        `with at most ${count(this.starter.hourlyLimit, "eviction")} per hour.`));
+        `with at most ${count(this.starter.hourlyLimit, "move")} per hour.`));
   }
 }
 

@@ -33,8 +33,8 @@ export function rebalancing(policy, stop) {
       stop && h("button", { onclick: stop }, "Stop rebalancing")),
     phase === "Paused" && h("p.failed", { "data-key": "paused", role: "alert" },
       "A move has failed, so no other move begins. Fix the cause, then stop rebalancing and start a new plan."),
-    h("small", {}, `So far: ${count(freedNodes, "node")} freed with ${count(evictions, "eviction")}. `,
-      `Last hour: ${evictionsLastHour} of at most ${hourlyLimitOf(policy)} evictions.`),
+    h("small", {}, `So far: ${count(freedNodes, "node")} freed with ${count(evictions, "move")}. `,
+      `Last hour: ${evictionsLastHour} of at most ${hourlyLimitOf(policy)} moves.`),
     h("div", {},
       active.slice(0, movesMax).map((move) =>
         chip(`${move.phase} ${move.namespace}/${move.name}: ${move.from} → ${move.to || "any node"}`)),

@@ -9,6 +9,7 @@ import { summaryOf } from "../model/plan-options.js";
 import { choose, former, shadow, startRebalancing, stopRebalancing, undo } from "../model/policy.js";
 import { simulate } from "../model/simulation.js";
 import { builtIn, configOf, strategyOf, weightsOf } from "../model/strategies.js";
+import { usage } from "../model/usage.js";
 import { libraries } from "./libraries.js";
 import { editOptions } from "./options-dialog.js";
 import { busy, chip, failed, say } from "./parts.js";
@@ -133,7 +134,7 @@ export function open(main, { cluster, rights }) {
     };
     return h("details.weights", { "data-key": "settings" },
       h("summary", {}, "Settings"),
-      h("label", {}, h("span", {}, "Evictions per hour"),
+      h("label", {}, h("span", {}, "Moves per hour"),
         h("input", { type: "number", min: 1, max: 1_000_000, required: true, value: hourlyLimit(), onchange: setLimit })),
       h("label", {}, h("span", {}, "Another strategy"),
         h("input", { placeholder: "name", onchange: (event) => setParameters({ try: event.target.value.trim() }) })),
@@ -151,7 +152,7 @@ export function open(main, { cluster, rights }) {
     }
   };
   const goBack = act(() => undo(policy()), "The previous strategy is restored.");
-  const stop = act(stopRebalancing, "Rebalancing is off. No more pods are evicted.");
+  const stop = act(stopRebalancing, "Rebalancing is off. No more pods are moved.");
 
   async function changeOptions(name) {
     enteredScope = await editOptions(scope(), (edited) => simulate(inputsOf(name, edited))) ?? enteredScope;
@@ -237,7 +238,7 @@ export function open(main, { cluster, rights }) {
       return;
     }
     const { try: named, after } = route().parameters;
-    const selected = named || "bin-packing";
+    const selected = named || (scope().options?.balance ? strategyOf(policy()?.spec) : "bin-packing");
     computeWanted(selected);
     const forecast = forecasts.of(selected);
     const result = after === "replaced" ? forecast?.replaced : forecast?.plan;
@@ -254,10 +255,15 @@ export function open(main, { cluster, rights }) {
         losses.length > lossesMax ? `; and ${losses.length - lossesMax} more.` : "."));
     const tabs = [["", "After rebalancing"], ["replaced", "After all pods are replaced"]].map(([value, text]) =>
       h("button", { "aria-pressed": String(value === (after ?? "")), onclick: () => setParameters({ after: value }) }, text));
-    pictures.show(h("div.joined", { role: "group", "aria-label": "Forecast" }, tabs), result?.nodes, !forecasts.has(inputsOf(selected)));
+    const showsUsage = Boolean(scope().options?.balance || configNow(selected)?.byUsage
+      || forecast?.plan?.outcome.keptNodes?.some(({ reason }) => reason === "Usage"));
+    if (showsUsage) usage.start(cluster, { readsNodes: true });
+    pictures.show(h("div.joined", { role: "group", "aria-label": "Forecast" }, tabs), result?.nodes,
+      !forecasts.has(inputsOf(selected)), showsUsage);
   }
 
   const endChanges = cluster.onChange(update);
+  usage.listeners.add(update);
   return {
     update,
     close() {
@@ -265,6 +271,7 @@ export function open(main, { cluster, rights }) {
       clearTimeout(timer);
       end();
       endChanges();
+      usage.listeners.delete(update);
       pictures.close();
     },
   };

@@ -2,6 +2,7 @@
 import { h, render } from "../lib/dom.js";
 import { count, percent } from "../lib/format.js";
 import { go, route, setParameters } from "../lib/router.js";
+import { usage } from "../model/usage.js";
 import { grouped } from "../picture/grid.js";
 import { Picture } from "../picture/picture.js";
 import { Coloring } from "./legend.js";
@@ -51,8 +52,9 @@ export class StrategyPictures {
 
   /** @param {unknown} title of the second picture
    * @param {Node[] | undefined} nodes of the second picture
-   * @param {boolean} isDimmed whether they are about to be replaced */
-  show(title, nodes, isDimmed) {
+   * @param {boolean} isDimmed whether they are about to be replaced
+   * @param {boolean} showsUsage whether nodes are labeled with their usage, because it decides */
+  show(title, nodes, isDimmed, showsUsage) {
     const { find } = route().parameters;
     const now = this.cluster.knownNodes;
     const coloring = new Coloring(this.cluster.pods.values());
@@ -67,10 +69,13 @@ export class StrategyPictures {
     };
     const by = now.some(({ zone }) => zone) ? zoneLabel : "";
     const wasInUse = new Set(now.filter(({ isInUse }) => isInUse).map(({ name }) => name));
-    this.before.show(grouped(now, by), { ...look, marks: marksOf(now, () => "empty") });
-    this.after.show(grouped(nodes ?? [], by), { ...look, marks: marksOf(nodes ?? [], (name) => (wasInUse.has(name) ? "freed" : "empty")) });
+    const labelOf = showsUsage && ["cpu", "memory"].includes(this.#resource) ? usageLabels(now, this.#resource) : null;
+    const marksAfter = marksOf(nodes ?? [], (name) => (wasInUse.has(name) ? "freed" : "empty"), labelOf);
+    this.before.show(grouped(now, by), { ...look, marks: marksOf(now, () => "empty", labelOf) });
+    this.after.show(grouped(nodes ?? [], by), { ...look, marks: marksAfter });
     this.after.element.style.opacity = isDimmed ? 0.35 : 1;
-    render(this.beforeTitle, h("h2", {}, "Now"), inUse(now), this.#resourceChoice());
+    render(this.beforeTitle, h("h2", {}, "Now"), inUse(now),
+      labelOf && h("small", {}, "Labels show usage, and tiles show requests"), this.#resourceChoice());
     render(this.afterTitle, title, nodes && inUse(nodes));
     render(this.legend, coloring.keys(find, (name) => setParameters({ find: name })));
   }
@@ -91,10 +96,21 @@ export class StrategyPictures {
 /** @param {Node[]} nodes */
 const inUse = (nodes) => h("small", {}, `${count(nodes.filter(({ isInUse }) => isInUse).length, "node")} in use`);
 
-/** Marks the nodes that are not in use.
- *
- * @param {Node[]} nodes
- * @param {(name: string) => string} textOf */
-function marksOf(nodes, textOf) {
-  return new Map(nodes.filter(({ isInUse }) => !isInUse).map(({ name }) => [name, { text: textOf(name), isFreed: true }]));
+/** @param {Node[]} now
+ * @param {string} resource
+ * @returns {(node: Node) => string} for a node of either picture */
+function usageLabels(now, resource) {
+  const byName = new Map(now.map((node) => [node.name, node]));
+  return (node) => {
+    const share = usage.shareOf(byName.get(node.name) ?? node, resource, node);
+    return share === undefined ? "unmeasured" : `${percent(share)} used`;
+  };
+}
+
+/** @param {Node[]} nodes
+ * @param {(name: string) => string} textOf for a node that is not in use
+ * @param {((node: Node) => string) | null} labelOf for the others */
+function marksOf(nodes, textOf, labelOf) {
+  return new Map(nodes.filter(({ isInUse }) => labelOf || !isInUse)
+    .map((node) => [node.name, { text: node.isInUse ? labelOf?.(node) : textOf(node.name), isFreed: !node.isInUse }]));
 }
