@@ -2,7 +2,7 @@ import ArgumentParser
 
 /// Decides what a request for help prints.
 ///
-/// `serve` and `dev` have more than a hundred flags. Their `--help` omits those whose visibility is `.advanced`.
+/// `serve`, `dev` and `rebalance` have many flags. Their `--help` omits those whose visibility is `.advanced`.
 /// `--help-all`, completions and the reference have all flags.
 struct Help {
     static let columns: Int = 80
@@ -11,7 +11,7 @@ struct Help {
 
     /// The command line for ArgumentParser, which has `--help` in place of `--help-all`.
     let words: [String]
-    /// Nil unless the words ask for the short help of `serve` or `dev`.
+    /// Nil unless the words ask for the short help of one of those commands.
     private let command: String?
 
     init(_ given: [String]) {
@@ -21,7 +21,7 @@ struct Help {
         let isRequest = own.first == "help" || own.contains("--help") || own.contains("-h")
         let showsAll = own.contains("--help-all") || own.contains("--help-hidden")
         let name = own.first { $0 != "help" && !$0.hasPrefix("-") }
-        command = isRequest && !showsAll && ["serve", "dev"].contains(name) ? name : nil
+        command = isRequest && !showsAll && ["serve", "dev", "rebalance"].contains(name) ? name : nil
     }
 
     /// Returns the text for one of ArgumentParser's requests for help, the version or a completion script.
@@ -30,7 +30,8 @@ struct Help {
     func text(render: (Int) -> String) -> String {
         let text = Self.$shortened.withValue(command) { render(Self.columns) }
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(Self.folded)
-        let hint = command.map { "See 'martlet \($0) --help-all' for more flags, such as kube-apiserver's." }
+        let example: String = command == "rebalance" ? "--kubeconfig" : "kube-apiserver's"
+        let hint = command.map { "See 'martlet \($0) --help-all' for more flags, such as \(example)." }
         return (lines + [hint].compactMap { $0 }).joined(separator: "\n")
     }
 

@@ -2,9 +2,11 @@
 
 import contextlib
 import datetime
+import itertools
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import threading
@@ -15,7 +17,7 @@ import pytest
 
 from kubectl import KUBECTLS, Kubectl
 from moving import APPS, BUDGETS, PODS, START_DELAY, Cluster, Object, app, is_ready
-from plane import BIN, ControlPlane
+from plane import BIN, ROOT, ControlPlane
 from upstream import COMPONENTS, MixedCluster, needs_kubernetes
 from waiting import PATIENCE_SECONDS, eventually
 
@@ -232,6 +234,73 @@ def test_the_kubectl_plugin_names_missing_permissions(site: Site, tmp_path: path
     command = [KUBECTLS["new"], "martlet", "rebalance"]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert done.returncode == 1 and "list nodes" in done.stderr and "create pods/eviction" in done.stderr
+
+
+def test_the_shipped_role_suffices_and_endpoints_are_not_checked_without_it(site: Site, tmp_path: pathlib.Path) -> None:
+    role = (ROOT / "packaging/kubernetes/drain-role.yaml").read_text()
+    for user, text in (("full", role), ("older", role.replace("[endpointslices]", "[others]"))):
+        (tmp_path / "role.yaml").write_text(text.replace("martlet-drain", user))
+        site.kubectl("apply", "-f", str(tmp_path / "role.yaml"))
+        site.kubectl("create", "clusterrolebinding", user, f"--clusterrole={user}", f"--user={user}")
+    site.serve(["api", "web"])
+    node = site.pods()[0]["spec"]["nodeName"]
+    packing = ["rebalance", "--dry-run", "--no-survive-node-loss"]
+    assert "Moving 1 pod" in site.martlet(*packing, "--as=full").stdout
+    text = site.martlet(*packing, "--as=older").stdout
+    assert "No node can be freed" in text and "which is not checked" in text
+    done = site.martlet("drain", node, "--dry-run", "--as=older")
+    assert done.returncode == 0 and "not checked" in done.stdout and "No workload has downtime" not in done.stdout
+    done = site.martlet("drain", node, "--yes", "--probation=0s", "--as=full", "--request-timeout=600")
+    assert done.returncode == 0 and "No workload has downtime" in done.stdout, done.stdout + done.stderr
+    # As with kubectl, an empty node needs no confirmation, and a selector needs no match.
+    assert site.martlet("drain", node).returncode == site.martlet("drain", "-l", "pool=none").returncode == 0
+
+
+def test_the_pod_of_a_job_leaves_if_it_arrives_during_the_prompt(site: Site) -> None:
+    def add_job(name: str, node: str) -> None:
+        term = {"topologyKey": "rack", "labelSelector": {"matchLabels": {"app": name}}, "matchLabelKeys": ["job-name"]}
+        spec = {
+            "containers": [{"name": "main", "image": "main"}], "restartPolicy": "Never",
+            "nodeSelector": {"kubernetes.io/hostname": node},
+            "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}},
+        }
+        metadata = {"labels": {"app": name}, "annotations": {"simulated.martlet.dev/run-duration": "1h"}}
+        template = {"metadata": metadata, "spec": spec}
+        job = {"metadata": {"name": name}, "spec": {"backoffLimit": 0, "template": template}}
+        site.must("POST", "/apis/batch/v1/namespaces/default/jobs", job)
+        eventually(lambda: any(app(pod) == name and is_ready(pod) for pod in site.pods()))
+
+    node = site.must("GET", "/api/v1/nodes")["items"][0]["metadata"]["name"]
+    add_job("early", node)
+    command = [BIN / "martlet", "drain", node, "--kubeconfig", site.kubeconfig]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as drain:
+        plan = "".join(itertools.takewhile(lambda line: "downtime" not in line, drain.stdout))
+        add_job("late", node)
+        result = drain.communicate("y\n")[0]
+    site.kubectl("uncordon", node)
+    site.await_nodes(NODES)
+    assert "may be rejected" not in plan
+    assert drain.returncode == 0 and "2 of 2 pods removed" in result, result
+
+
+def test_the_plan_lists_the_service_that_a_switchover_would_affect(site: Site) -> None:
+    site.run("db", "3", replicas=2, kind="statefulsets")
+    for pod, role in zip(site.pods(), ("rw", "ro"), strict=True):
+        site.kubectl("label", "pod", pod["metadata"]["name"], f"role={role}")
+        spec = {"selector": {"role": role}, "ports": [{"port": 80}]}
+        site.must("POST", SERVICES, {"metadata": {"name": role, "labels": {"app": "db"}}, "spec": spec})
+    plan = json.loads(site.martlet("drain", site.pods()[0]["spec"]["nodeName"], "--dry-run", "--json").stdout)
+    assert plan["downtime"] == ["Service default/ro", "Service default/rw"]
+    assert "after a switchover, Service default/ro" in plan["pods"][0]["reason"]
+
+
+def test_the_help_of_rebalance_leads_with_few_flags() -> None:
+    def flags(request: str) -> list[str]:
+        text = subprocess.check_output([BIN / "martlet", "rebalance", request], text=True)
+        return re.findall(r"(?m)^  (?:-\w, )?(--(?!help|version)[\w-]+)", text)
+
+    assert len(flags("--help")) <= 8 and sum("percent" in flag for flag in flags("--help")) == 1
+    assert {"--headroom-percent", "--kubeconfig", "--strategy"} < set(flags("--help-all"))
 
 
 def test_36_single_replicas_end_on_five_nodes_without_a_lost_endpoint(site: Site) -> None:

@@ -100,7 +100,7 @@ def test_a_node_that_karpenter_removes_is_drained_within_the_quota_and_with_reas
     eventually(lambda: any("emptyDir" in event["message"] for event in cluster.events("PodNotMoved")))
 
 
-def test_no_extra_pod_makes_an_autoscaler_scale(cluster: Cluster) -> None:
+def test_a_pod_surges_although_its_autoscaler_is_near_its_target(cluster: Cluster) -> None:
     for name in "ab":
         cluster.run(name, "500m", kind="deployments", annotations={"simulated.martlet.dev/memory": "64Mi"})
         metric = {"name": "memory", "target": {"type": "AverageValue", "averageValue": "80Mi"}}
@@ -111,7 +111,7 @@ def test_no_extra_pod_makes_an_autoscaler_scale(cluster: Cluster) -> None:
         }
         path = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers"
         cluster.must("POST", path, {"metadata": {"name": name}, "spec": spec})
-    eventually(lambda: ["autoscaler" in kept["message"] for kept in cluster.plan()["keptNodes"]] == [True, True])
+    eventually(lambda: [move["surge"] for move in cluster.plan()["moves"]] == [True])
 
 
 def test_a_replacement_that_cannot_start_pauses_rebalancing_across_a_crash(cluster: Cluster) -> None:
@@ -150,7 +150,7 @@ def test_the_hourly_limit_holds_across_a_restart(cluster: Cluster) -> None:
     for name in "abcd":
         cluster.run(name, "500m")
     cluster.rebalance(mode="Apply", maxEvictionsPerHour=2, options={"allow": ["SingleReplicas"]})
-    eventually(lambda: "maxEvictionsPerHour leaves 0 evictions" in cluster.status()["message"])
+    eventually(lambda: "maxEvictionsPerHour leaves 0 moves" in cluster.status()["message"])
     assert len({node for _, node in cluster.places()}) == 2
 
     pods = {pod["metadata"]["uid"] for pod in cluster.pods()}
@@ -159,7 +159,7 @@ def test_the_hourly_limit_holds_across_a_restart(cluster: Cluster) -> None:
     cluster.rebalance(mode="Off")
     cluster.await_phase("Off")
     cluster.rebalance(mode="Apply")
-    eventually(lambda: "maxEvictionsPerHour leaves 0 evictions" in cluster.status()["message"])
+    eventually(lambda: "maxEvictionsPerHour leaves 0 moves" in cluster.status()["message"])
     assert {pod["metadata"]["uid"] for pod in cluster.pods()} == pods
 
     cluster.rebalance(maxEvictionsPerHour=10)

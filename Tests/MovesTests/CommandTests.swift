@@ -171,23 +171,4 @@ struct CommandTests {
         }
         #expect(pod.metadata.labels.isEmpty && pod.metadata.annotations.count == (own == nil ? 0 : 1))
     }
-
-    @Test(
-        "predict whether an autoscaler would count the extra pod as a reason to scale",
-        arguments: [(1, 64, true), (1, 40, false), (4, 64, false), (4, 65, true), (5, 90, false)])
-    func autoscaler(replicas: Int, percent: Int, scales: Bool) throws {
-        let text = """
-            apiVersion: autoscaling/v2
-            kind: HorizontalPodAutoscaler
-            spec:
-              scaleTargetRef: {kind: Deployment, name: web}
-              maxReplicas: 5
-              metrics: [{type: Resource, resource: {name: memory, target: {averageUtilization: 80}}}]
-            status:
-              currentMetrics: [{type: Resource, resource: {name: memory, current: {averageUtilization: \(percent)}}}]
-            """
-        let object: Message = try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object
-        let observed = ObservedAutoscaling(AutoscalingV2.HorizontalPodAutoscaler(unchecked: object))
-        #expect(observed.endOfRisk(replicas: replicas) == (scales ? .max : .min))
-    }
 }

@@ -28,6 +28,19 @@ struct DrainTests {
                 == true)
     }
 
+    @Test("lets the ReplicaSet surge if the other pods have the lowest deletion cost")
+    func lowestDeletionCost() async throws {
+        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3)
+        for pod in world.workloads[0].pods {
+            world.workloads[0].change(pod: pod.metadata.name) {
+                $0.metadata.annotations[CoreV1.Pod.deletionCostAnnotation] = "\(Int32.min)"
+            }
+        }
+        let command = drain(world)
+        try await world.run(seconds: 60) { command.result != nil || !$0.isFullyAvailable }
+        #expect(command.hasSucceeded && world.evictions == 1 && world.violations == [])
+    }
+
     @Test("waits for the node that an autoscaler adds")
     func autoscaler() async throws {
         let world = try await RebalancingWorld.even(nodes: 1, workloads: 3)

@@ -25,10 +25,11 @@ final class ModelCommand: CommandedCluster {
     private var seenPods: Set<PodName> = []
 
     /// - Parameter nodes: To drain; none to rebalance.
-    init(_ world: RebalancingWorld, draining nodes: [String], probation: Int) {
+    init(_ world: RebalancingWorld, draining nodes: [String], probation: Int, timeout: Int?) {
         self.world = world
         var settings = MoveSettings()
         settings.probation = .seconds(probation)
+        settings.timeout = timeout.map { .seconds($0) }
         if !nodes.isEmpty { settings.drain = MoveSettings.Drain() }
         settings.drain?.nodes = nodes
         self.settings = settings

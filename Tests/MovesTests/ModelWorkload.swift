@@ -36,7 +36,9 @@ final class ModelWorkload {
     private var podsEver = 0
     private var revision = 0
 
-    init(_ name: String, replicas: Int, cpu: String, allowsSurge: Bool, minReadySeconds: Int = 0) throws {
+    init(_ name: String, replicas: Int, cpu: String, allowsSurge: Bool, maxSurge: Int = 1, minReadySeconds: Int = 0)
+        throws
+    {
         self.name = name
         let text = """
             apiVersion: apps/v1
@@ -46,7 +48,7 @@ final class ModelWorkload {
               replicas: \(replicas)
               minReadySeconds: \(minReadySeconds)
               revisionHistoryLimit: 0
-              strategy: {rollingUpdate: {maxSurge: \(allowsSurge ? 1 : 0), maxUnavailable: \(allowsSurge ? 0 : 1)}}
+              strategy: {rollingUpdate: {maxSurge: \(allowsSurge ? maxSurge : 0), maxUnavailable: \(allowsSurge ? 0 : 1)}}
               selector: {matchLabels: {app: \(name)}}
               template:
                 metadata: {labels: {app: \(name), tier: all}}

@@ -82,8 +82,8 @@ final class RebalancingWorld {
 
     /// - Parameter nodes: To drain; none to rebalance.
     @discardableResult
-    func startCommand(draining nodes: [String] = [], probation: Int = 3) -> ModelCommand {
-        let command = ModelCommand(self, draining: nodes, probation: probation)
+    func startCommand(draining nodes: [String] = [], probation: Int = 3, timeout: Int? = nil) -> ModelCommand {
+        let command = ModelCommand(self, draining: nodes, probation: probation, timeout: timeout)
         commands.append(command)
         return command
     }
@@ -296,7 +296,7 @@ extension RebalancingWorld: RebalancedCluster {
     var policy: MartletSchedulingV1.SchedulingPolicy? { stored }
 
     var owners: [String: OwnerDescription]? {
-        ObservedOwner.describe(Dictionary(uniqueKeysWithValues: sets.values.joined()), rollouts, [])
+        ObservedOwner.describe(Dictionary(uniqueKeysWithValues: sets.values.joined()), rollouts)
     }
 
     static let quotaError = APIError(code: 403, reason: .forbidden, message: "exceeded quota").triggered(by: .quota)

@@ -51,12 +51,20 @@ import Testing
             }
         }
 
-        /// Measures, plans, executes the plan, and lets five minutes pass.
-        mutating func run(balancing: Bool, noisePercent: Int = 0) -> ConsolidationPlan {
+        /// Measures, plans, executes the plan, and lets time pass.
+        ///
+        /// - Parameter spike: The millicores that a pod uses in addition during its first 90 seconds.
+        mutating func run(balancing: Bool, noisePercent: Int = 0, spike: Double = 0, seconds: Int64 = 300)
+            -> ConsolidationPlan
+        {
             var sample = UsageSample()
+            for node in contents.nodes { sample.nodes[node.name] = .zero }
             for pod in contents.pods {
                 let factor = Double(100 - noisePercent + random.below(2 * noisePercent + 1)) / 100
-                sample.pods[pod.name] = usage[pod.name].map { $0 * factor }
+                var amounts: UsedAmounts = usage[pod.name, default: .zero] * factor
+                if contents.nowSeconds - pod.createdAtSeconds < 90 { amounts.x += spike }
+                sample.pods[pod.name] = amounts
+                sample.nodes[pod.nodeName ?? "", default: .zero] += amounts
             }
             contents.setUsage(sample)
             var limits = ConsolidationLimits()
@@ -68,8 +76,9 @@ import Testing
                 contents.pods[index].nodeName = move.to
                 contents.pods[index].replaces = "moved"
                 contents.pods[index].createdAtSeconds = contents.nowSeconds
+                contents.pods[index].startedAtSeconds = contents.nowSeconds
             }
-            contents.nowSeconds += 300
+            contents.nowSeconds += seconds
             return plan
         }
     }
@@ -111,6 +120,21 @@ import Testing
             }
         }
         if Seeds.areOwn { #expect(counts[1] * 10 < counts[0], "\(counts)") }
+    }
+
+    @Test func comesToRestWithSpikesAndNoise() {
+        var counts = [0, 0]
+        for seed in Seeds.of(1...30, short: 1...5) {
+            var quiet = Cluster(seed: seed)
+            _ = quiet.run(balancing: true, seconds: 60)
+            #expect(quiet.run(balancing: true, spike: 3000).moves == [], "seed \(seed)")
+            var noisy = Cluster(seed: seed)
+            for minute in 0..<30 {
+                counts[minute < 15 ? 0 : 1] +=
+                    noisy.run(balancing: true, noisePercent: 20, spike: 3000, seconds: 60).moves.count
+            }
+        }
+        if Seeds.areOwn { #expect(counts[1] * 20 < counts[0], "\(counts)") }
     }
 
     @Test func andPackingComeToRestTogether() {

@@ -109,7 +109,7 @@ rules:
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [update, patch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch]}
-- {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, watch]}
+- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 - {apiGroups: [metrics.k8s.io], resources: [nodes, pods], verbs: [list]}
 ---

@@ -5,12 +5,13 @@ import StrategyHost
 //
 //     node NAME [opted-out], budget NAMESPACE/NAME [needs=2 always-allow]
 //     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once long-running expendable]
-//         [empty-dir=NAME one-node=CLAIM protected-until=1100 replaces=UID]
+//         [empty-dir=NAME one-node=CLAIM protected-until=1100 replaces=UID ip=ADDRESS]
 //     consolidate all [evictions=3 per-node=2 spared=UID price=NODE:2]: prints a plan, and changes nothing
 //         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied survive]
 //         [drain=NODE selects=UID:HOST template-label=UID:KEY:VALUE template-volume=UID:NAME]
 //         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
-//         [balance max-usage=80]
+//         [balance max-usage=80 node-uses=NODE:CPU command]
+//         [endpoint=SERVICE:NAMESPACE/NAME endpoint=SERVICE:ADDRESS unreadable-endpoints]
 //     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME surge=UID]
 //     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
 //     release all, moves all, nominations
@@ -51,6 +52,7 @@ extension Script {
         limits.sparedOwners = Set(words.list("spared"))
         limits.options = try words.planOptions()
         limits.drainedNodes = Set(words.list("drain"))
+        limits.reservesTargets = !words.says("command")
         var prices: [String: Double] = [:]
         for parts in words.all("price").map({ $0.split(separator: ":") }) {
             prices[String(parts[0])] = try required(Double(parts[1]))
@@ -100,7 +102,16 @@ extension Script {
         for parts in words.all("template-volume").map({ $0.split(separator: ":").map(String.init) }) {
             contents.owners[parts[0], default: OwnerDescription(replicas: 1)].templateVolumes = [parts[1]]
         }
-        for (name, amounts) in try words.cores("uses") { contents.usage.pods[podName(name)] = amounts.cpuAndMemory }
+        var sample = UsageSample()
+        for (name, amounts) in try words.cores("uses") { sample.pods[podName(name)] = amounts.cpuAndMemory }
+        for (name, amounts) in try words.cores("node-uses") { sample.nodes[name] = amounts.cpuAndMemory }
+        contents.setUsage(sample)
+        for word in words.all("endpoint") {
+            let parts: [String] = word.split(separator: ":").map(String.init)
+            let target: ServiceEndpoints.Target = parts[1].contains("/") ? .pod(podName(parts[1])) : .address(parts[1])
+            contents.endpoints?.update(.init(service: podName(parts[0]), targets: [target]), named: PodName("", word))
+        }
+        if words.says("unreadable-endpoints") { contents.endpoints = nil }
         return contents
     }
 }
@@ -128,6 +139,7 @@ extension Words {
         mobility.isReady = says("ready")
         mobility.ownerKind = all("kind").last ?? ""
         mobility.ownerName = all("owner").last ?? ""
+        mobility.addresses = list("ip")
         mobility.emptyDirs = list("empty-dir")
         mobility.singleNodeClaims = list("one-node")
         mobility.isExpendable = says("expendable")

@@ -37,11 +37,12 @@ struct DrainCommand: AsyncParsableCommand {
     var skipWaitForDeleteTimeout: Int32 = 0
     @Option(help: ArgumentHelp("Accepted as in kubectl. Lists always have pages of 500.", valueName: "n"))
     var chunkSize: Int?
+    @OptionGroup var basic: MoveFlags.Basic
     @OptionGroup var flags: MoveFlags
 
     func validate() throws { _ = try settings() }
 
-    func run() async throws { try await flags.run(try settings(), listsAll: true) }
+    func run() async throws { try await flags.run(try settings(), isConfirmed: basic.yes, listsAll: true) }
 
     private func settings() throws -> MoveSettings {
         var drain = MoveSettings.Drain()
@@ -60,7 +61,7 @@ struct DrainCommand: AsyncParsableCommand {
         drain.overdueMax = skipWaitForDeleteTimeout > 0 ? .seconds(skipWaitForDeleteTimeout) : nil
         var options = MartletSchedulingV1.PlanOptions()
         options.podSelector = try PlanFlags.selector(podSelector, flag: "--pod-selector")
-        var settings: MoveSettings = try flags.settings()
+        var settings: MoveSettings = try flags.settings(basic)
         settings.drain = drain
         settings.planner.ignoresBudgets = disableEviction
         settings.plan.options = options

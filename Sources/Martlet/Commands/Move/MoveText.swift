@@ -21,17 +21,37 @@ struct MoveText: Sendable {
         let pods: [[String]] = report.pods.map {
             ["\($0.name)", $0.from, $0.to.isEmpty ? "-" : $0.to, $0.way.rawValue, $0.reason]
         }
-        let kept: [[String]] = isDrain ? [] : report.plan.keptNodes.map { [$0.name, $0.message] }
+        let selected: [MartletSchedulingV1.KeptNode] = report.plan.keptNodes.filter {
+            $0.reason != KeptNode.Reason.outOfScope.rawValue || !$0.pod.isEmpty
+        }
+        let kept: [[String]] = isDrain ? [] : selected.map { [$0.name, $0.message] }
         let risks: [[String]] = report.plan.risks.map { [$0.workload, $0.message] }
-        let downtime: [String] = report.downtime.map { "  \($0)" }
         let sections: [[String]] = [
             summary(report), table(AdviceText.imbalanceHead, report.plan.imbalances.map(\.row)),
             table(["POD", "FROM", "TO", "BY", "REASON"], pods),
             table(["NODE", "STAYS BECAUSE"], kept),
             table(["WORKLOAD", "RISK"], risks),
-            downtime.isEmpty ? ["No workload has downtime."] : ["These workloads have downtime:"] + downtime,
+            haste(report), downtime(report),
         ]
         return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    private func downtime(_ report: MoveReport) -> [String] {
+        func list(_ title: String, _ items: [String]) -> [String] {
+            items.isEmpty ? [] : [title] + items.map { "  \($0)" }
+        }
+        let isSafe: Bool = report.downtime.isEmpty && report.unchecked.isEmpty
+        return (isSafe ? ["No workload has downtime."] : list("These workloads have downtime:", report.downtime))
+            + list("This is not checked:", report.unchecked + report.conditions)
+    }
+
+    private func haste(_ report: MoveReport) -> [String] {
+        guard let (probation, evictsAfter) = report.haste else { return [] }
+        return [
+            "To finish within --timeout, a probation may last \(probation.components.seconds)s or less. "
+                + "After \(evictsAfter.components.seconds)s, pods may be evicted",
+            "before their replacements are ready, if that causes no further downtime.",
+        ]
     }
 
     private func summary(_ report: MoveReport) -> [String] {
@@ -98,6 +118,7 @@ struct MoveText: Sendable {
         fields.add("executed", outcome == .executed)
         fields.add("pods", json: JSONFields.list(pods))
         fields.add("downtime", json: JSONFields.list(report.downtime.map(JSONFields.quoted)))
+        fields.add("notChecked", json: JSONFields.list((report.unchecked + report.conditions).map(JSONFields.quoted)))
         fields.add("preempted", json: JSONFields.list(report.victims.pods.map { JSONFields.quoted("\($0)") }))
         fields.add("freedNodes", json: JSONFields.list(report.freedNodes.map(JSONFields.quoted)))
         if let failure = report.failure { fields.add("failure", failure) }

@@ -15,7 +15,7 @@ struct RebalanceCommand: AsyncParsableCommand {
             for the pods of any one of them. Needs only a kubeconfig, and does not remove the freed nodes.
 
                 martlet rebalance --dry-run
-                martlet rebalance --node-selector pool=general --headroom-percent 10
+                martlet rebalance --node-selector pool=general
 
             With --balance, it frees no node. It makes the fewest moves that restore the pods' spread constraints, \
             spread replicas evenly over zones, and relieve overloaded nodes:
@@ -26,30 +26,40 @@ struct RebalanceCommand: AsyncParsableCommand {
             """)
 
     @Flag(help: "Even out skewed workloads and overloaded nodes, instead of freeing nodes.") var balance = false
+    @OptionGroup var scope: PlanFlags.Basic
+    @OptionGroup var basic: MoveFlags.Basic
     @Option(
         help: ArgumentHelp(
             "Strategy that chooses the targets. (default: bin-packing, or spread by usage with --balance)",
-            valueName: "id"))
+            valueName: "id", visibility: .advanced))
     var strategy: String?
     @Option(
-        help: ArgumentHelp("Configuration of the strategy, as in spec.config of a SchedulingPolicy.", valueName: "json")
+        help: ArgumentHelp(
+            "Configuration of the strategy, as in spec.config of a SchedulingPolicy.", valueName: "json",
+            visibility: .advanced)
     )
     var config: String?
-    @OptionGroup var plan: PlanFlags
-    @OptionGroup var prices: PriceFlags
-    @Option(help: ArgumentHelp("Also move the pods with this schedulerName. May be repeated.", valueName: "name"))
+    @OptionGroup(visibility: .advanced) var plan: PlanFlags
+    @OptionGroup(visibility: .advanced) var prices: PriceFlags
+    @Option(
+        help: ArgumentHelp(
+            "Also move the pods with this schedulerName. May be repeated.", valueName: "name", visibility: .advanced))
     var schedulerName: [String] = []
-    @Flag(help: "List every move and risk, and every node that stays.") var moves = false
-    @Option(help: "Directory with the libraries of scheduling strategies.") var pluginDir: String?
-    @OptionGroup var flags: MoveFlags
+    @Flag(help: ArgumentHelp("List every move and risk, and every node that stays.", visibility: .advanced)) var moves =
+        false
+    @Option(help: ArgumentHelp("Directory with the libraries of scheduling strategies.", visibility: .advanced))
+    var pluginDir: String?
+    @OptionGroup(visibility: .advanced) var flags: MoveFlags
 
     func validate() throws {
+        _ = try flags.settings(basic)
+        _ = try plan.spec(scope)
         if strategy == "" { throw ValidationError("--strategy needs the name of a strategy") }
     }
 
     func run() async throws {
-        var settings: MoveSettings = try flags.settings()
-        settings.plan = try plan.spec(survivingByDefault: !balance)
+        var settings: MoveSettings = try flags.settings(basic)
+        settings.plan = try plan.spec(scope, survivingByDefault: !balance)
         settings.plan.options?.balance = balance
         settings.planner.strategy = strategy ?? (balance ? "spread" : "bin-packing")
         let usual: String? = balance && strategy == nil ? #"{"byUsage":true}"# : nil
@@ -58,6 +68,6 @@ struct RebalanceCommand: AsyncParsableCommand {
         settings.planner.schedulerNames = Set(schedulerName)
         settings.planner.pluginDirectory =
             pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
-        try await flags.run(settings, listsAll: moves)
+        try await flags.run(settings, isConfirmed: basic.yes, listsAll: moves)
     }
 }

@@ -186,6 +186,9 @@ struct Advice {
         if mayMove, !kinds.contains(PolicyV1.PodDisruptionBudget.messageType) {
             notes.append("The dump has no PodDisruptionBudgets. If the cluster has some, add pdb to it.")
         }
+        if mayMove, kinds.contains(CoreV1.Service.messageType), !kinds.contains(DiscoveryV1.EndpointSlice.messageType) {
+            notes.append("The downtime of Services without a selector is not checked. Add endpointslices to the dump.")
+        }
         if !kinds.isSuperset(of: [CoreV1.PersistentVolume.messageType, CoreV1.PersistentVolumeClaim.messageType]),
             pods.contains(where: { $0.spec.volumes.contains { $0.volumeSource.persistentVolumeClaim != nil } })
         {

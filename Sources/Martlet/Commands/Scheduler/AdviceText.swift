@@ -51,7 +51,7 @@ struct AdviceText {
         let helped: [String] = plan.moves.map(\.makesRoomFor).filter { !$0.isEmpty }
         if !helped.isEmpty {
             lines.append(
-                "\(helped.count.counting("eviction")) would make room for \(Set(helped).count.counting("pending pod"))."
+                "\(helped.count.counting("move")) would make room for \(Set(helped).count.counting("pending pod"))."
             )
         }
         if !plan.openedNodes.isEmpty {
@@ -70,7 +70,7 @@ struct AdviceText {
 
     private var freeing: String {
         guard !plan.freedNodes.isEmpty else { return "No node can be freed today." }
-        let evictions: String = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("eviction")
+        let evictions: String = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("move")
         let nodes = "\(plan.freedNodes.count) of \(advice.now.nodesInUse.counting("node")) in use"
         return "With \(advice.best.strategy), \(evictions) would free \(nodes)."
     }
@@ -113,7 +113,7 @@ struct AdviceText {
         let plans: [MartletSchedulingV1.SimulationSummary] = advice.forecasts.map(\.plan.summary)
         let fresh: [MartletSchedulingV1.SimulationSummary] = advice.forecasts.map(\.fresh.summary)
         let blank: [String] = Array(repeating: "", count: names.count + 2)
-        let evictions: [String] = ["evictions needed", "-"] + plans.map { "\($0.moved)" }
+        let evictions: [String] = ["moves needed", "-"] + plans.map { "\($0.moved)" }
         let tables: [(title: String, rows: [[String]], footer: [[String]])] = [
             ("AFTER CONSOLIDATION", figures(plans, withUtilization: true), [evictions]),
             ("IF ALL PODS WERE RECREATED", figures(fresh, withUtilization: false), []),
@@ -153,7 +153,7 @@ struct AdviceText {
             [node, "\(evictions[node] ?? 0)"] + (hasTypes ? [advice.instanceTypes[node] ?? ""] : [])
         }
         return list(
-            "Nodes that \(advice.best.strategy) frees", ["NODE", "EVICTIONS"] + (hasTypes ? ["TYPE"] : []), rows)
+            "Nodes that \(advice.best.strategy) frees", ["NODE", "MOVES"] + (hasTypes ? ["TYPE"] : []), rows)
     }
 
     private var risks: [String] {
@@ -234,7 +234,7 @@ struct AdviceText {
                 "  \(group.names[0])\(group.names.count > 1 ? " and \(group.names.count - 1) more like it" : "")")
             if !group.reason.isEmpty { lines.append("    \(group.reason)") }
             if group.evictions > 0 {
-                lines.append("    The plan makes room on \(group.node) with \(group.evictions.counting("eviction")).")
+                lines.append("    The plan makes room on \(group.node) with \(group.evictions.counting("move")).")
             } else if !group.node.isEmpty {
                 lines.append("    It can be scheduled on \(group.node).")
             } else if !group.smallestChange.isEmpty {

@@ -18,7 +18,7 @@ import Wire
 struct ClusterObjects {
     /// Writes all that is read of a cluster.
     static let dumpCommand = "kubectl get \(dumpResources) -A -o json"
-    static let dumpResources = "nodes,ns,pods,deploy,rs,sts,hpa,svc,pdb,pv,pvc,sc,csinodes"
+    static let dumpResources = "nodes,ns,pods,deploy,rs,sts,hpa,svc,endpointslices,pdb,pv,pvc,sc,csinodes"
 
     /// The files or the server.
     let source: String

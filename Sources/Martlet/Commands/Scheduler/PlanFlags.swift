@@ -6,10 +6,25 @@ import Wire
 struct PlanFlags: ParsableArguments {
     private static let permissions: String = MartletSchedulingV1.PlanOptions.permissions.joined(separator: ", ")
 
-    @Option(help: ArgumentHelp("Maximum number of evictions in a plan. (default: no limit)", valueName: "n"))
+    /// Those that the short help of `martlet rebalance` shows too.
+    struct Basic: ParsableArguments {
+        @Option(help: ArgumentHelp("Move pods only from and to nodes with these labels.", valueName: "selector"))
+        var nodeSelector: String?
+        @Option(
+            help: ArgumentHelp(
+                "Measured CPU or memory usage above which a node is overloaded. Moves keep their targets up to ten points "
+                    + "below it. (default: 80)", valueName: "percent"))
+        var maxUsagePercent: Int?
+        @Option(
+            help: ArgumentHelp(
+                "Also plan these moves: \(PlanFlags.permissions). Takes a comma-separated list.", valueName: "moves"))
+        var allow: [String] = []
+
+        var isSet: Bool { nodeSelector != nil || maxUsagePercent != nil || !allow.isEmpty }
+    }
+
+    @Option(help: ArgumentHelp("Maximum number of moves in a plan. (default: no limit)", valueName: "n"))
     var maxEvictions: Int32?
-    @Option(help: ArgumentHelp("Move pods only from and to nodes with these labels.", valueName: "selector"))
-    var nodeSelector: String?
     @Option(help: ArgumentHelp("Move only pods in namespaces with these labels.", valueName: "selector"))
     var namespaceSelector: String?
     @Option(help: ArgumentHelp("Move only pods with these labels.", valueName: "selector"))
@@ -19,14 +34,6 @@ struct PlanFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp("Part of each target's CPU and memory that stays free. (default: 0)", valueName: "percent"))
     var headroomPercent: Int?
-    @Option(
-        help: ArgumentHelp(
-            "Measured CPU or memory usage above which a node is overloaded. Moves keep their targets up to ten points "
-                + "below it. (default: 80)", valueName: "percent"))
-    var maxUsagePercent: Int?
-    @Option(
-        help: ArgumentHelp("Also plan these moves: \(permissions). Takes a comma-separated list.", valueName: "moves"))
-    var allow: [String] = []
     @Flag(
         inversion: .prefixedNo,
         help:
@@ -35,24 +42,21 @@ struct PlanFlags: ParsableArguments {
     var surviveNodeLoss: Bool?
 
     var isSet: Bool {
-        maxEvictions != nil || headroomPercent != nil || maxUsagePercent != nil || !allow.isEmpty
-            || surviveNodeLoss != nil
-            || [nodeSelector, namespaceSelector, podSelector, minAge].contains { $0 != nil }
+        maxEvictions != nil || headroomPercent != nil || surviveNodeLoss != nil
+            || [namespaceSelector, podSelector, minAge].contains { $0 != nil }
     }
 
-    func validate() throws { _ = try spec() }
-
-    func spec(survivingByDefault: Bool = false) throws -> MartletSchedulingV1.ConsolidationSpec {
+    func spec(_ basic: Basic, survivingByDefault: Bool = false) throws -> MartletSchedulingV1.ConsolidationSpec {
         if let maxEvictions, maxEvictions < 0 { throw ValidationError("--max-evictions must not be negative") }
         var options = MartletSchedulingV1.PlanOptions()
-        options.nodeSelector = try Self.selector(nodeSelector, flag: "--node-selector")
+        options.nodeSelector = try Self.selector(basic.nodeSelector, flag: "--node-selector")
         options.namespaceSelector = try Self.selector(namespaceSelector, flag: "--namespace-selector")
         options.podSelector = try Self.selector(podSelector, flag: "--pod-selector")
         options.minAge = minAge
         options.headroomPercent = headroomPercent
-        options.maxUsagePercent = maxUsagePercent
+        options.maxUsagePercent = basic.maxUsagePercent
         options.surviveNodeLoss = surviveNodeLoss ?? survivingByDefault
-        options.allow = allow.flatMap { $0.split(separator: ",") }.map { String($0) }
+        options.allow = basic.allow.flatMap { $0.split(separator: ",") }.map { String($0) }
         if let problem = options.problems.first {
             let flag: String = problem.field.runes.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
             throw ValidationError("--\(flag) takes \(problem.expected), not \(problem.value)")

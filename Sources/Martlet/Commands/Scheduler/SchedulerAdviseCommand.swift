@@ -46,6 +46,7 @@ extension SchedulerCommand {
             help: ArgumentHelp(
                 "Configuration of the strategies, as in spec.config of a SchedulingPolicy.", valueName: "json"))
         var config: String?
+        @OptionGroup var scope: PlanFlags.Basic
         @OptionGroup var plan: PlanFlags
         @OptionGroup var prices: PriceFlags
         @Option(help: ArgumentHelp("Also move the pods with this schedulerName. May be repeated.", valueName: "name"))
@@ -57,12 +58,13 @@ extension SchedulerCommand {
         @Flag(help: "Print JSON, with the complete plan of each strategy.") var json = false
 
         func validate() throws {
+            _ = try plan.spec(scope)
             if !from.isEmpty, cluster.isSet { throw ValidationError("--from excludes --kubeconfig and --context") }
             if strategy.contains("") { throw ValidationError("--strategy needs the name of a strategy") }
             if config != nil, strategy.isEmpty {
                 throw ValidationError("--config needs --strategy to name its strategy")
             }
-            if pod != nil, !strategy.isEmpty || plan.isSet || prices.isSet || moves {
+            if pod != nil, !strategy.isEmpty || scope.isSet || plan.isSet || prices.isSet || moves {
                 throw ValidationError("--pod makes no plan, so it excludes the flags for strategies, prices and moves")
             }
         }
@@ -87,10 +89,10 @@ extension SchedulerCommand {
                     expectsPrices: prices.isSet)
                 if !advice.best.plan.obstacles.isEmpty {
                     advice.remedied = try await simulate(
-                        advice.best.strategy, try plan.spec(), simulator, assumingRemedies: true
+                        advice.best.strategy, try plan.spec(scope), simulator, assumingRemedies: true
                     ).value
                 }
-                var balancing: MartletSchedulingV1.ConsolidationSpec = try plan.spec()
+                var balancing: MartletSchedulingV1.ConsolidationSpec = try plan.spec(scope)
                 balancing.options?.balance = true
                 advice.balanced = try await simulate(PluginHost.builtInID, balancing, simulator).value
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
@@ -133,7 +135,7 @@ extension SchedulerCommand {
         private func forecasts(_ simulator: StoredCluster.Simulator) async throws -> [Advice.Forecast] {
             var ids: [String] = []
             for id in strategy.isEmpty ? Self.shippedStrategies : strategy where !ids.contains(id) { ids.append(id) }
-            let spec: MartletSchedulingV1.ConsolidationSpec = try plan.spec()
+            let spec: MartletSchedulingV1.ConsolidationSpec = try plan.spec(scope)
             let running = ids.map { (id: $0, plan: simulate($0, spec, simulator), fresh: simulate($0, nil, simulator)) }
             var forecasts: [Advice.Forecast] = []
             for (id, plan, fresh) in running {

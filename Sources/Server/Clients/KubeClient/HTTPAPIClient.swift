@@ -21,6 +21,7 @@ extension ClusterConnection: RESTTransport {
     public func send(_ request: RESTRequest) async throws(APIError) -> RESTResponse {
         var outgoing = HTTPClientRequest(request)
         outgoing.followsRedirects = true
+        if let limit = config.requestTimeout, !request.target.contains("watch=true") { outgoing.timeout = limit }
         let began = ContinuousClock.now
         var status: Int?
         defer { RequestMetrics.shared.record(request.method, to: config.authority, status, began.duration(to: .now)) }

@@ -31,6 +31,9 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
     /// Whether all objects have been listed once.
     var isComplete: Bool { updates.withLock { $0.isComplete } }
 
+    /// Whether an optional resource counts as empty because it cannot be listed. Such a list has no revision.
+    var isUnreadable: Bool { isComplete && revision == ResourceVersion(0) }
+
     /// All changes up to this revision have been received.
     var revision: ResourceVersion { newest.withLock { $0 } }
 

@@ -73,6 +73,8 @@ public struct SchedulerEngine: ~Copyable {
     var preemptionDryRuns = PreemptionDryRuns()
     /// By namespace and name.
     var budgets: [PodName: DisruptionBudget] = [:]
+    /// Only moves read them. nil if the EndpointSlices may not be read.
+    public var endpoints: ServiceEndpoints? = ServiceEndpoints()
     /// Classes of waiting pods that are blocked by other pods.
     var blockedClasses: [PodClass] = []
     /// Position in the log of node changes up to which these classes were evaluated.

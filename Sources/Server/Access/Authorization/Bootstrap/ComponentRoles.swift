@@ -124,6 +124,7 @@ extension BootstrapPolicy {
           patch core: nodes
           read apps: deployments
           read autoscaling: horizontalpodautoscalers
+          read discovery.k8s.io: endpointslices
           read resource.k8s.io: resourceclaimtemplates
           list metrics.k8s.io: nodes,pods
         clusterrole system:scheduling.martlet.dev:surge

@@ -15,6 +15,8 @@ public struct Kubeconfig: Sendable {
     public let context: String
     /// The namespace of commands that name none; nil for `default`.
     public let namespace: String?
+    /// Replaces the time limit of each request to the API, except for watches.
+    public var requestTimeout: Duration?
     let proxy: HTTPProxy?
     /// The headers that name the user to act as.
     private(set) var impersonation = HTTPHeaders()
@@ -53,6 +55,13 @@ public struct Kubeconfig: Sendable {
         config.tls?.certificateChainPEM = []
         config.tls?.privateKeyPEM = []
         return config
+    }
+
+    /// Acts as this user, instead of any that the file names.
+    public mutating func impersonate(_ user: String, groups: [String]) {
+        impersonation = HTTPHeaders()
+        impersonation.add("impersonate-user", user)
+        for group in groups { impersonation.add("impersonate-group", group) }
     }
 
     /// Without the credential of the moment.

@@ -34,6 +34,39 @@ extension CommandRun {
         }
     }
 
+    /// Divides the timeout among the moves of each workload.
+    mutating func setDeadlines(of pods: [CoreV1.Pod], _ drain: MoveSettings.Drain) async {
+        guard let timeout = settings.timeout else { return }
+        let workloads: [String: [MoveReport.Pod]] = Dictionary(grouping: report.pods) { $0.owner ?? $0.uid }
+        for object in pods {
+            let move: PodMove = PodMove(leaving: object)
+            guard let pod = await rebalancer.ask({ LeavingPod(move, after: [:], in: $0, $1) }) else { return }
+            rebalancer.progress.unplaced.noteSize(of: pod)
+            let entries: [MoveReport.Pod] = workloads[pod.owner] ?? []
+            let areParallel: Bool = entries.allSatisfy { $0.way == .surge && !$0.to.isEmpty }
+            let deadline: PodDeadline = PodDeadline(
+                timeout: timeout,
+                graceSeconds: drain.gracePeriodSeconds ?? object.spec.terminationGracePeriodSeconds ?? 30,
+                rounds: (entries.count - 1) / (areParallel ? pod.controller?.surgesMax ?? 1 : 1) + 1)
+            cluster.request.deadlines[move.uid] = deadline
+            guard pod.isServing else { continue }
+            let least: (probation: Duration, evictsAfter: Duration) = report.haste ?? (settings.probation, timeout)
+            report.haste = (
+                deadline.probation(least.probation, after: .zero), min(least.evictsAfter, deadline.evictsAfter)
+            )
+        }
+    }
+
+    /// Includes the pods that have come between the plan and the cordon. They leave within the accepted downtime.
+    mutating func addLatecomers(_ drain: MoveSettings.Drain) async throws(APIError) {
+        let known: Set<String> = Set(report.pods.map(\.uid))
+        let late: [CoreV1.Pod] = try await pods(of: drain).filter {
+            !known.contains($0.metadata.uid) && drain.missingFlag(for: $0) == nil
+        }
+        report.pods += late.map { MoveReport.Pod($0, .eviction, "it has come to the node since the plan was made") }
+        await setDeadlines(of: late, drain)
+    }
+
     /// Notes which pods have left, and which have come. Returns false if that is not known.
     mutating func refresh(_ drain: MoveSettings.Drain) async -> Bool {
         let present: [CoreV1.Pod]

@@ -37,9 +37,31 @@ extension CommandRun {
             report.plan.keptNodes[index].message =
                 skip(of: owner)?.message ?? rebalancer.progress.unplaced.reason(of: owner) ?? node.message
         }
+        if await rebalancer.ask({ engine, _ in engine.endpoints == nil }) == true {
+            report.unchecked.append("the endpoints of Services; grant list and watch for endpointslices")
+        }
         guard let drain = settings.drain else { return }
         try await addRest(of: drain, &departures)
         await addVictims(after: departures)
+        await addSwitchovers()
+    }
+
+    /// A cordon can make an operator swap the roles of two pods, and with them the Service that the drain interrupts.
+    private mutating func addSwitchovers() async {
+        for (index, entry) in report.pods.enumerated()
+        where !entry.outages.isEmpty && !entry.outages.contains(entry.workload) {
+            guard let owner = entry.owner else { continue }
+            let found: [String]? = await rebalancer.ask { engine, _ in
+                engine.servingPods(ofOwner: owner).flatMap {
+                    engine.outages(byRemoving: $0, replacement: nil, after: [:])
+                }
+            }
+            let others: [String] = Set(found ?? []).subtracting(report.downtime + [entry.workload]).sorted()
+            guard !others.isEmpty, entry.way == .eviction else { continue }
+            let note: String = "after a switchover, \(others.joined(separator: " or ")) is down instead"
+            report.pods[index].outages += others
+            report.pods[index].reason += (entry.reason.isEmpty ? "" : "; ") + note
+        }
     }
 
     private mutating func addVictims(after first: Departures) async {
@@ -102,7 +124,9 @@ extension CommandRun {
     /// Adds the pods that have no target, and checks the flags that `kubectl drain` asks for.
     private mutating func addRest(of drain: MoveSettings.Drain, _ departures: inout Departures) async throws(APIError) {
         let planned: Set<String> = Set(report.pods.map(\.uid))
-        for pod in try await pods(of: drain) {
+        let present: [CoreV1.Pod] = try await pods(of: drain)
+        let removable: [CoreV1.Pod] = present.filter { drain.missingFlag(for: $0) == nil }
+        for pod in present {
             let uid: String = pod.metadata.uid
             if let problem = drain.missingFlag(for: pod) {
                 report.lacksConsent = true
@@ -112,11 +136,13 @@ extension CommandRun {
                 if !planned.contains(uid) {
                     report.pods.append(MoveReport.Pod(pod, .eviction, "it is terminating already"))
                 }
-            } else if !planned.contains(uid) {
+            } else if !report.pods.contains(where: { $0.uid == uid }) {
+                if await addGroup(of: pod.name, among: removable, &departures) { continue }
                 let entry: MoveReport.Pod = await entry(forUnplaced: pod, &departures)
                 report.pods.append(entry)
             }
         }
+        await setDeadlines(of: present, drain)
     }
 
     private mutating func entry(forUnplaced object: CoreV1.Pod, _ departures: inout Departures) async -> MoveReport.Pod
@@ -127,10 +153,20 @@ extension CommandRun {
         guard reason != .moving else { return MoveReport.Pod(object, .surge, "another move of its workload is open") }
         guard let pod = await rebalancer.ask({ [move, departures] in LeavingPod(move, after: departures, in: $0, $1) })
         else { return MoveReport.Pod(object, .stay, "the command is stopping") }
+        if await isConfined(pod) {
+            move.surges = true
+            let message: String = "\(cause?.explanation ?? "it fits on no other node"), and a new node would not help"
+            rebalancer.progress.unplaced.note(Setback.ofReplacements, of: move, owner: pod.owner, message)
+        }
         // Each failed dry run brings the workload closer to its next way.
         while true {
             switch rebalancer.progress.unplaced.way(of: pod, cause?.explanation, accepted: nil) {
-            case .refused(let message): return MoveReport.Pod(staying: object, pod, message)
+            case .refused(let message):
+                var entry = MoveReport.Pod(staying: object, pod, message)
+                guard rebalancer.progress.unplaced.directEvictions[move.uid] == .denied else { return entry }
+                entry.reason += "; the drain still requests it, since an operator may then move the pod"
+                entry.outages = pod.outages
+                return entry
             case .needed(let message):
                 var entry = MoveReport.Pod(staying: object, pod, message)
                 // It leaves after all if the other replicas get a node, and a primary's Service is then down.
@@ -153,6 +189,8 @@ extension CommandRun {
             }
             let why: String = rebalancer.progress.unplaced.reason(of: pod.owner) ?? cause?.explanation ?? ""
             let risk: String = move.surges && reason == .noRoom ? "its replacement waits for room" : ""
+            let doubt: String = "whether \(entry.workload) gets a node for its replacements; if not, its pods may stay"
+            if move.surges, lacksPlace, !report.conditions.contains(doubt) { report.conditions.append(doubt) }
             entry.reason = [why, risk, entry.reason].filter { !$0.isEmpty }.joined(separator: "; ")
             return entry
         }

@@ -35,7 +35,7 @@ struct CommandRun<Cluster: CommandedCluster> {
     var nextListAt = Timestamp.zero
     /// UIDs of the pods of a drain that have been told to end.
     var terminating: Set<String> = []
-    /// The nodes that the cluster's scheduler should avoid.
+    /// The nodes that the run empties, if the cluster's scheduler should avoid them.
     private var avoidedNodes: Set<String> = []
     private var announced: Set<String> = []
     private var stoppedAt: Timestamp?
@@ -94,7 +94,9 @@ struct CommandRun<Cluster: CommandedCluster> {
         cluster.request.evictablePods = Set(report.pods.filter { $0.way == .eviction }.map(\.uid))
         if let drain = settings.drain {
             cluster.request.options.acceptedOutages = Set(report.downtime)
-            return try await cordon(drain.nodes, isDryRun: false)
+            cluster.request.evictablePods?.subtract(rebalancer.progress.unplaced.directEvictions.keys)
+            try await cordon(drain.nodes, isDryRun: false)
+            return try await addLatecomers(drain)
         }
         cluster.request.movablePods = Set(report.pods.map(\.uid))
         rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
@@ -102,13 +104,11 @@ struct CommandRun<Cluster: CommandedCluster> {
         rebalancer.progress.consolidation.adopt(.success(report.plan), basis, began: now, now: now)
         guard report.pods.contains(where: { $0.way == .eviction }) else { return }
         // The cluster's scheduler places the replacements of evicted pods, and usually prefers empty nodes.
-        let nodes: [NodeDescription]? = await rebalancer.ask { engine, conditions in
-            engine.contents.nodes.filter { conditions.options.nodes.accepts($0.labels) }
+        avoidedNodes = Set(report.plan.freedNodes)
+        // The plan has not counted on the taints that a killed run has left.
+        for node in cluster.markedNodes.taintedByCommand.subtracting(avoidedNodes).sorted() {
+            await setTaint(false, on: node)
         }
-        avoidedNodes =
-            cluster.request.options.balances
-            ? report.nodesToAvoidForBalance(among: nodes ?? [])
-            : Set((nodes ?? []).map(\.name)).subtracting(report.plan.keptNodes.map(\.name))
         for node in avoidedNodes.sorted() { await setTaint(true, on: node) }
     }
 
@@ -146,6 +146,12 @@ struct CommandRun<Cluster: CommandedCluster> {
 
     private func reasonToStop(isInterrupted: Bool) -> String? {
         if isInterrupted { return "the command was interrupted" }
+        let open: [PodMove] = rebalancer.progress.running.map(\.move)
+        if !open.isEmpty, open.allSatisfy({ cluster.request.isOverdue($0, now: now) }),
+            report.pods.allSatisfy(\.hasLeft)
+        {
+            return "all pods have left"
+        }
         if let timeout = settings.timeout, now - cluster.request.startedAt > timeout { return "--timeout has passed" }
         return rebalancer.progress.failures.pause == nil ? nil : rebalancer.progress.failures.lastFailure
     }
@@ -194,6 +200,7 @@ struct CommandRun<Cluster: CommandedCluster> {
     private func isAwaited(_ pod: MoveReport.Pod) -> Bool {
         guard !pod.hasLeft, !terminating.contains(pod.uid) else { return !pod.hasLeft }
         let unplaced: UnplacedPods = rebalancer.progress.unplaced
+        if unplaced.directEvictions[pod.uid] != nil { return true }
         guard pod.isConfirmed, unplaced.refusals[pod.uid] == nil else { return false }
         if pod.way == .stay, unplaced.delays[pod.uid]?.isLasting == true { return false }
         return skip(of: pod.owner)?.until.map { $0 - now <= Self.patience } ?? true

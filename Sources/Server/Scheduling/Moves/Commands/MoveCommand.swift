@@ -39,6 +39,10 @@ package struct MoveCommand {
         var settings: MoveSettings = given
         try await checkPermissions(evicts: settings.drain?.disablesEviction != true)
         if let drain = given.drain { settings.drain?.nodes = try await nodes(of: drain) }
+        if let drain = settings.drain, drain.nodes.isEmpty {
+            console.say("No node matches \(drain.nodeSelector).")
+            return (MoveReport(), settings.isDryRun ? .planned : .executed)
+        }
         let mirror = ClusterMirror(client, settings.planner, time: time)
         let watching: Task<Void, Never> = mirror.watch()
         let result: Result<(report: MoveReport, outcome: Outcome), APIError>
@@ -60,8 +64,7 @@ package struct MoveCommand {
         try await run.prepare()
         console.show(run.report)
         if settings.isDryRun || run.report.lacksConsent { return (run.report, .planned) }
-        let changesNothing: Bool = settings.drain == nil && run.report.pods.isEmpty
-        guard changesNothing || console.confirm() else { return (run.report, .declined) }
+        guard run.report.pods.isEmpty || console.confirm() else { return (run.report, .declined) }
         try await run.start()
         while await !run.step(isInterrupted: console.isInterrupted) { try await pause() }
         await run.finish()
@@ -99,7 +102,6 @@ package struct MoveCommand {
     private func nodes(of drain: MoveSettings.Drain) async throws(APIError) -> [String] {
         guard drain.nodeSelector.isEmpty else {
             let nodes: [CoreV1.Node] = try await client.list(CoreV1.Node.self, Selection(labels: drain.nodeSelector))
-            guard !nodes.isEmpty else { throw .failure("no node matches \(drain.nodeSelector)") }
             return nodes.map(\.metadata.name)
         }
         for name in drain.nodes { _ = try await client.get(CoreV1.Node.self, name: name) }
@@ -129,7 +131,7 @@ package struct MoveCommand {
         }
         guard !missing.isEmpty else { return }
         throw .failure(
-            "you lack permission to \(missing.joined(separator: ", ")); use a kubeconfig with these permissions in all namespaces"
+            "you lack permission to \(missing.joined(separator: ", ")); bind the ClusterRole in drain-role.yaml to your user"
         )
     }
 }

@@ -35,6 +35,12 @@ package struct MoveReport: Sendable {
     package var plan = MartletSchedulingV1.SchedulingSimulationStatus()
     /// The pods that replacements are expected to preempt, and what has no ready pod without them.
     package var victims: (pods: [PodName], outages: [String]) = ([], [])
+    /// What could not be read, and may cause further downtime.
+    package var unchecked: [String] = []
+    /// What is not known, and decides whether pods can leave, or their replacements start.
+    package var conditions: [String] = []
+    /// What `--timeout` means for the pod that has the least time.
+    package var haste: (probation: Duration, evictsAfter: Duration)?
     /// Whether a drain lacks one of the flags with which `kubectl drain` confirms a loss.
     package var lacksConsent = false
     /// Why the command has ended early.
@@ -42,20 +48,4 @@ package struct MoveReport: Sendable {
 
     /// The workloads, Services and budgets that have no ready pod for a while.
     package var downtime: [String] { Set(pods.flatMap(\.outages) + victims.outages).sorted() }
-}
-
-extension MoveReport {
-    /// The nodes that pods leave, and if evicted pods have to change their zones, all nodes outside their targets' zones.
-    func nodesToAvoidForBalance(among nodes: [NodeDescription]) -> Set<String> {
-        let zones: [String: String] = Dictionary(nodes.map { ($0.name, $0.zone ?? "") }) { first, _ in first }
-        let evictions: [MartletSchedulingV1.PodMove] = plan.moves.filter { !$0.surge }
-        var avoided: Set<String> = Set(pods.map(\.from)).subtracting(pods.map(\.to))
-        if evictions.contains(where: {
-            $0.balances != Imbalance.Reason.usage.rawValue && zones[$0.from, default: ""] != zones[$0.to, default: ""]
-        }) {
-            let wanted: Set<String?> = Set(evictions.map { zones[$0.to] })
-            avoided.formUnion(nodes.map(\.name).filter { !wanted.contains(zones[$0]) })
-        }
-        return avoided
-    }
 }

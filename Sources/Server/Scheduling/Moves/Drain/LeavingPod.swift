@@ -25,9 +25,12 @@ struct LeavingPod: Sendable {
     /// What its eviction would leave without a ready pod.
     private(set) var outages: [String] = []
 
-    /// - Parameter departures: The pods that leave before it.
+    /// - Parameters:
+    ///   - set: UID of the ReplicaSet from which it is detached.
+    ///   - departures: The pods that leave before it.
     init(
-        _ move: PodMove, after departures: Departures, in engine: borrowing SchedulerEngine,
+        _ move: PodMove, detachedFrom set: String? = nil, after departures: Departures,
+        in engine: borrowing SchedulerEngine,
         _ conditions: MoveConditions
     ) {
         self.move = move
@@ -36,9 +39,13 @@ struct LeavingPod: Sendable {
         workload = pod.workloadTitle
         isActive = !pod.isBeingDeleted
         outages = engine.outages(byRemoving: pod, replacement: nil, after: departures)
-        guard let uid = pod.owner else { return }
+        guard let uid = set ?? pod.owner else { return }
         controller = conditions.owners[uid]
-        let ready: [PodDescription] = engine.servingPods(ofOwner: uid).filter { departures[$0.uid] != .some(nil) }
+        var ready: [PodDescription] = engine.servingPods(ofOwner: uid).filter { departures[$0.uid] != .some(nil) }
+        if uid != pod.owner {
+            if !ready.isEmpty { outages.removeAll { $0 == pod.workloadTitle } }
+            if pod.mobility.isReady { ready.append(pod) }
+        }
         owner = uid
         hasOpenSurge = engine.hasOpenSurge(pod, controller)
         isServing = pod.isLongRunning && ready.contains { $0.uid == pod.uid }
@@ -50,5 +57,20 @@ struct LeavingPod: Sendable {
         let isFree: Bool = anchors.contains(pod.mobility.anchor) && controller?.templateDemand?.nodeName == nil
         canSurge = isServing && isFree && pod.keepsNodeInUse && pod.extraPodObstacle(controller) == nil
         isKeptByBudget = canSurge && engine.isKeptByBudget(pod, replacement: pod.replacementLabels(controller))
+    }
+}
+
+extension LeavingPod {
+    /// The pods of these moves that are still there, if they leave in this order and none is replaced meanwhile.
+    static func all(
+        _ moves: [PodMove], after first: Departures, in engine: borrowing SchedulerEngine, _ conditions: MoveConditions
+    ) -> [LeavingPod] {
+        var departures: Departures = first
+        var pods: [LeavingPod] = []
+        for move in moves where first[move.uid] == nil {
+            pods.append(LeavingPod(move, after: departures, in: engine, conditions))
+            departures.updateValue(nil, forKey: move.uid)
+        }
+        return pods.filter(\.isActive)
     }
 }

@@ -17,7 +17,7 @@ extension Rebalancer {
             let isBusy: Bool = progress.running.contains { $0.owner == pod.owner } || tried.contains(pod.owner)
             guard !isBusy, let way = await way(of: pod, cause) else { continue }
             move.surges = way == .surge
-            guard !progress.holdsBack(move), !move.surges || surged.insert(move.pod.namespace).inserted else {
+            guard !progress.holdsBack(move, now: now), !move.surges || surged.insert(move.pod.namespace).inserted else {
                 continue
             }
             if pod.isServing { tried.insert(pod.owner) }
@@ -48,6 +48,7 @@ extension Rebalancer {
             return nil
         }
         var isAwaited: Bool = progress.unplaced.holds(pod, wasComplete: reason != .workloadNotReady, now: now)
+        if progress.request.isOverdue(pod.move, now: now), way == .surge { return way }
         var message: String = "to avoid downtime, it waits until \(pod.workload ?? "its workload") is fully ready"
         if case .needed(let reason) = way {
             message = reason
@@ -60,14 +61,14 @@ extension Rebalancer {
         return nil
     }
 
-    private func awaitsReplacement(beside pod: LeavingPod) async -> Bool {
+    func awaitsReplacement(beside pod: LeavingPod) async -> Bool {
         let owners: Set<String> = progress.unplaced.disrupted.union([pod.owner]).filter(
             progress.unplaced.getsReplacements)
         let seconds: Int = Int(Detachment.placementMax.components.seconds)
         return await ask { $0.hasStartingPod(of: owners, pendingSeconds: seconds, $1) } == true
     }
 
-    private mutating func passesDryRun(_ move: PodMove, of owner: String) async -> Bool {
+    mutating func passesDryRun(_ move: PodMove, of owner: String) async -> Bool {
         do throws(MoveRejection) {
             _ = try await cluster.dryRun(move, progress.terms(of: move))
             return true

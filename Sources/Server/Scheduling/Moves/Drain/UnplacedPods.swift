@@ -22,6 +22,16 @@ struct UnplacedPods {
         case refused(String)
     }
 
+    /// Why a pod is evicted without waiting for any replacement.
+    enum DirectEviction: Equatable {
+        /// The timeout leaves no more time.
+        case overdue
+        /// No replacement can start before these pods are all gone.
+        case together([PodMove])
+        /// Its eviction is denied, but the request may make an operator move the pod.
+        case denied
+    }
+
     private struct Workload {
         var hasTargets: Bool = true
         var surges: Bool = true
@@ -42,7 +52,9 @@ struct UnplacedPods {
     var ended: Set<String> = []
     /// By UID: why pods may not be evicted.
     private(set) var refusals: [String: String] = [:]
-    /// The evicted pods, which the engine may not have heard of yet.
+    /// By UID, except those that are overdue.
+    var directEvictions: [String: DirectEviction] = [:]
+    /// The evicted pods, which the engine may not have heard of yet, and those that an operator may be about to remove.
     private(set) var departures: Departures = [:]
     /// The controllers of those pods.
     private(set) var disrupted: Set<String> = []
@@ -51,6 +63,7 @@ struct UnplacedPods {
     private var workloads: [String: Workload] = [:]
     private var postponedAt: [String: Timestamp] = [:]
     private var nextAt: Timestamp = .zero
+    private var nextDirectAt: Timestamp = .zero
 
     var ownersWithoutTargets: Set<String> { Set(workloads.filter { !$0.value.hasTargets }.keys) }
 
@@ -66,7 +79,17 @@ struct UnplacedPods {
     mutating func due(except placed: Set<String>, now: Timestamp) -> [PodMove] {
         guard now >= nextAt else { return [] }
         nextAt = now + .seconds(1)
-        return ordered(leaving.filter { !placed.contains($0.uid) && departures[$0.uid] == nil })
+        return ordered(
+            leaving.filter { !placed.contains($0.uid) && departures[$0.uid] == nil && directEvictions[$0.uid] == nil })
+    }
+
+    mutating func dueDirectly(_ request: RebalanceRequest, now: Timestamp) -> [(move: PodMove, why: DirectEviction)] {
+        guard now >= nextDirectAt, !request.isStopping else { return [] }
+        nextDirectAt = now + .seconds(1)
+        return leaving.filter { departures[$0.uid] == nil }.compactMap { move in
+            if let why = directEvictions[move.uid] { return (move, why) }
+            return refusals[move.uid] == nil && request.isOverdue(move, now: now) ? (move, .overdue) : nil
+        }
     }
 
     // MARK: Decisions
@@ -79,9 +102,8 @@ struct UnplacedPods {
     ///   - cause: Why the plan has no target for it.
     ///   - accepted: The outages that may happen; nil for any.
     mutating func way(of pod: LeavingPod, _ cause: String?, accepted: Set<String>?) -> Way {
-        var workload: Workload = workloads[pod.owner] ?? Workload()
-        workload.servingMax = max(workload.servingMax, pod.serving)
-        workloads[pod.owner] = workload
+        noteSize(of: pod)
+        let workload: Workload = workloads[pod.owner] ?? Workload()
         if let refusal = refusals[pod.move.uid] ?? workload.refusal { return .refused(refusal) }
         if pod.canSurge, workload.surges, !pod.isKeptByBudget { return .surge }
         let lead: String = (workload.reason ?? cause).map { "\($0); " } ?? ""
@@ -94,14 +116,36 @@ struct UnplacedPods {
         }
         guard pod.isServing else { return .eviction(readyMin: 0) }
         let replicas: Int = replicas(of: pod)
-        let majority: Int = replicas / 2 + 1
-        if pod.needsMajority, replicas > 2, workload.servingMax >= majority {
+        if let majority = majority(of: pod) {
             let text: String =
                 "an eviction would leave \(pod.serving - 1) of \(replicas) pods ready, which may cause downtime"
             guard pod.serving > majority else { return .needed(lead + text) }
             return .eviction(readyMin: pod.serving >= replicas ? replicas - 1 : majority)
         }
         return .eviction(readyMin: pod.serving >= replicas ? max(0, replicas - 1) : mayGoDown ? 0 : 1)
+    }
+
+    /// Never returns a surge.
+    func way(of pod: LeavingPod, directly why: DirectEviction, accepted: Set<String>) -> Way {
+        if let refusal = workloads[pod.owner]?.refusal { return .refused(refusal) }
+        if let lost = pod.outages.first(where: { !accepted.contains($0) }) {
+            return .needed("an eviction would cause downtime of \(lost)")
+        }
+        guard pod.isServing, let workload = pod.workload, !accepted.contains(workload) else {
+            return .eviction(readyMin: 0)
+        }
+        let needed: Int = majority(of: pod) ?? 1
+        // Evicting all but the last ready pod would not empty the node.
+        let helps: Bool = why != .overdue || pod.servingElsewhere > 0
+        return pod.serving > needed && helps
+            ? .eviction(readyMin: needed) : .needed("an eviction may cause downtime of \(workload)")
+    }
+
+    /// nil unless the pod's workload needs a majority, and has had one.
+    func majority(of pod: LeavingPod) -> Int? {
+        let replicas: Int = replicas(of: pod)
+        let most: Int = max(pod.serving, workloads[pod.owner]?.servingMax ?? 0)
+        return pod.needsMajority && replicas > 2 && most > replicas / 2 ? replicas / 2 + 1 : nil
     }
 
     /// Whether the pod waits for its workload, which may be about to replace another pod.
@@ -122,6 +166,18 @@ struct UnplacedPods {
     func getsReplacements(_ owner: String) -> Bool { workloads[owner]?.getsReplacements != false }
 
     // MARK: Events
+
+    mutating func noteSize(of pod: LeavingPod) {
+        let most: Int = max(pod.serving, workloads[pod.owner]?.servingMax ?? 0)
+        workloads[pod.owner, default: Workload()].servingMax = most
+    }
+
+    /// Sends no further request for the pod.
+    mutating func keep(_ move: PodMove, because message: String) {
+        refusals[move.uid] = message
+        directEvictions[move.uid] = nil
+        note(delay: message, isLasting: true, of: move)
+    }
 
     mutating func noteComplete(_ owner: String) { workloads[owner]?.holdsUntil = nil }
 
@@ -159,8 +215,9 @@ struct UnplacedPods {
         }
         workload.attempts = 0
         guard setback != .ofPod, setback == .ofAdmission || move.hasTarget || move.surges else {
-            refusals[move.uid] = message
-            return note(delay: message, isLasting: true, of: move)
+            keep(move, because: message)
+            directEvictions[move.uid] = .denied
+            return
         }
         workload.reason = message
         workload.hasTargets = false

@@ -31,9 +31,11 @@ struct EvictionTurn {
     let readyMin: Int
     let request: RebalanceRequest
     let now: Timestamp
+    /// UID of the pod's controller, for an eviction that waits for no replacement. A detached pod does not name it.
+    var directOwner: String?
 
     private var replicas: Int { workload.replicas }
-    private var probation: Duration { request.probation }
+    private var probation: Duration { directOwner == nil ? request.probation(of: move, now: now) : .zero }
     private var isNeeded: Bool { replicas > 1 || readyMin > 0 }
 
     /// Returns why the pod has to wait. Otherwise, the pod may be left with a mark.
@@ -68,14 +70,14 @@ struct EvictionTurn {
 
     func obstacle(among pods: [CoreV1.Pod]) -> Obstacle? {
         guard let pod = pods.first(where: { $0.metadata.uid == move.uid }),
-            let owner = pod.metadata.controllerReference?.uid,
+            let owner = directOwner ?? pod.metadata.controllerReference?.uid,
             pod.isReady
         else { return nil }
         let siblings: [CoreV1.Pod] = pods.filter {
             $0.metadata.controllerReference?.uid ?? "" == owner && $0.metadata.uid != move.uid
         }
         let others: [CoreV1.Pod] = siblings.filter { !$0.metadata.isBeingDeleted && $0.isReady }
-        if others.count + 1 < replicas, siblings.contains(where: isInTransition) {
+        if directOwner == nil, others.count + 1 < replicas, siblings.contains(where: isInTransition) {
             return Obstacle(message: "a pod of its workload is starting or ending, to avoid downtime")
         }
         guard others.count >= readyMin else {

@@ -44,6 +44,7 @@ extension CoreV1.Pod {
             pod.spec.ephemeralContainers = []
             pod.spec.priority = nil
             pod.spec.overhead = [:]
+            pod.spec.removeMergedLabelKeys()
             return pod
         }
         pod.spec = template.spec
@@ -51,5 +52,37 @@ extension CoreV1.Pod {
             spec.volumes.filter { claimTemplates.contains($0.name) }
             + template.spec.volumes.filter { !claimTemplates.contains($0.name) }
         return pod
+    }
+}
+
+extension CoreV1.PodSpec {
+    /// The API server merges `matchLabelKeys` into the selectors of a new pod, and rejects one that has them there already.
+    fileprivate mutating func removeMergedLabelKeys() {
+        func unmerged(_ term: CoreV1.PodAffinityTerm) -> CoreV1.PodAffinityTerm {
+            var result: CoreV1.PodAffinityTerm = term
+            result.labelSelector?.matchExpressions.removeAll {
+                (term.matchLabelKeys + term.mismatchLabelKeys).contains($0.key)
+            }
+            return result
+        }
+        func unmerge(required terms: inout [CoreV1.PodAffinityTerm]) { terms = terms.map(unmerged) }
+        func unmerge(preferred terms: inout [CoreV1.WeightedPodAffinityTerm]) {
+            for (index, term) in terms.enumerated() { terms[index].podAffinityTerm = unmerged(term.podAffinityTerm) }
+        }
+        for (index, constraint) in topologySpreadConstraints.enumerated() {
+            topologySpreadConstraints[index].labelSelector?.matchExpressions.removeAll {
+                constraint.matchLabelKeys.contains($0.key)
+            }
+        }
+        if var rules = affinity?.podAffinity {
+            unmerge(required: &rules.requiredDuringSchedulingIgnoredDuringExecution)
+            unmerge(preferred: &rules.preferredDuringSchedulingIgnoredDuringExecution)
+            affinity?.podAffinity = rules
+        }
+        if var rules = affinity?.podAntiAffinity {
+            unmerge(required: &rules.requiredDuringSchedulingIgnoredDuringExecution)
+            unmerge(preferred: &rules.preferredDuringSchedulingIgnoredDuringExecution)
+            affinity?.podAntiAffinity = rules
+        }
     }
 }

@@ -133,6 +133,7 @@ struct RebalanceProgress {
     var limits: ConsolidationLimits {
         var limits = ConsolidationLimits(evictionsMax: evictionsLeft, evictionsPerNodeMax: request.evictionsPerNodeMax)
         limits.sparedOwners = failures.skippedOwners.union(unplaced.ownersWithoutTargets)
+        limits.reservesTargets = request.mover == .policy
         limits.movablePods = request.movablePods
         limits.evictablePods = request.evictablePods
         limits.drainedNodes = request.drainedNodes ?? []
@@ -180,7 +181,7 @@ extension RebalanceProgress {
     func drainCandidates(now: Timestamp) -> MoveCandidates? {
         let countMax: Int = Self.runningMax - running(in: .drain).count
         let moves: [PodMove] = unplaced.ordered(drain.moves).filter {
-            terms(of: $0).isWanted && unplaced.refusals[$0.uid] == nil
+            terms(of: $0).isWanted && unplaced.refusals[$0.uid] == nil && unplaced.departures[$0.uid] == nil
         }
         guard countMax > 0, !moves.isEmpty, now >= nextMoveAt else { return nil }
         return MoveCandidates(moves: moves, countMax: countMax, skippedOwners: limits.sparedOwners)
@@ -194,8 +195,10 @@ extension RebalanceProgress {
     }
 
     /// Whether a move without a target has to wait for others. Evictions go last, so that they take no room from surges.
-    func holdsBack(_ move: PodMove) -> Bool {
-        running.count >= Self.runningMax || !move.surges && running.contains { $0.move.surges && $0.obstacle == nil }
+    func holdsBack(_ move: PodMove, now: Timestamp) -> Bool {
+        if running.count >= Self.runningMax { return true }
+        return !move.surges && !request.isOverdue(move, now: now)
+            && running.contains { $0.move.surges && $0.obstacle == nil }
     }
 
     /// Takes the engine's verdicts on candidates, and returns the possible moves.

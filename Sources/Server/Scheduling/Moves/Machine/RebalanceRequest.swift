@@ -38,6 +38,8 @@ struct RebalanceRequest: Equatable, Sendable {
     /// What the user of a command has confirmed, as in ``ConsolidationLimits``.
     var movablePods: Set<String>?
     var evictablePods: Set<String>?
+    /// By the UID of the pod, for a drain with a timeout.
+    var deadlines: [String: PodDeadline] = [:]
     var generation: Int
     /// Why the spec is invalid, which a CRD cannot always check.
     var problem: String?
@@ -45,6 +47,14 @@ struct RebalanceRequest: Equatable, Sendable {
     /// A command follows its one plan to the end.
     var renewsOldPlans: Bool { mode == .apply && mover == .policy }
     var watchesMovedPods: Bool { mode == .apply || mover == .command }
+
+    func probation(of move: PodMove, now: Timestamp) -> Duration {
+        deadlines[move.uid]?.probation(probation, after: now - startedAt) ?? probation
+    }
+
+    func isOverdue(_ move: PodMove, now: Timestamp) -> Bool {
+        deadlines[move.uid].map { now - startedAt >= $0.evictsAfter } ?? false
+    }
 
     init(_ policy: MartletSchedulingV1.SchedulingPolicy?) {
         let spec: MartletSchedulingV1.RebalanceSpec? = policy?.spec.rebalance

@@ -60,6 +60,7 @@ extension RebalancedCluster {
     private func trySurge(
         _ move: PodMove, of old: CoreV1.Pod, in set: AppsV1.ReplicaSet
     ) async throws(MoveRejection) -> MoveTrial {
+        try await checkDeletionCosts(beside: move, in: set)
         // No real replacement has this name.
         let name: String = SurgeRecord.replacementName(inSet: set.metadata.name, podUIDs: ["dry run", move.uid])
         let record: SurgeRecord = SurgeRecord(
@@ -84,6 +85,23 @@ extension RebalancedCluster {
         let handover: Patch = old.patch(mover: nil, [:], controller: set.deploymentReference)
         try await tryPatch(old, handover, move, "cannot be given another controller")
         return MoveTrial(replacement: describe(new))
+    }
+
+    /// After the handover, the ReplicaSet must prefer to delete the old pod.
+    private func checkDeletionCosts(beside move: PodMove, in set: AppsV1.ReplicaSet) async throws(MoveRejection) {
+        let pods: [CoreV1.Pod]
+        do throws(APIError) { pods = try await client.pods(of: set) } catch {
+            throw MoveRejection(move, "cannot be read", error, .passing(.seconds(10)))
+        }
+        let others: [MetaV1.ObjectMeta] = pods.map(\.metadata).filter {
+            $0.uid != move.uid && !$0.isBeingDeleted && $0.label(SurgeRecord.moverLabel) == nil
+        }
+        let costs: [String] = (others + [set.spec.template.metadata]).compactMap {
+            $0.annotation(CoreV1.Pod.deletionCostAnnotation)
+        }
+        guard costs.contains(where: { Int32($0) == Int32.min }) else { return }
+        let cause: APIError = .failure("another pod of its ReplicaSet has the lowest pod-deletion-cost")
+        throw MoveRejection(move, "cannot surge to a named node", cause, .ofWay)
     }
 
     private func tryReplacement(

@@ -95,7 +95,9 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     ) async -> Answer? {
         guard let owners = cluster.owners else { return nil }
         var conditions = MoveConditions(options: progress.request.options, owners: owners, nowSeconds: now.seconds)
-        conditions.probation = progress.request.probation
+        for move in progress.running.map(\.move) {
+            conditions.probations[move.uid] = progress.request.probation(of: move, now: now)
+        }
         conditions.departures = progress.unplaced.departures
         return await cluster.ask { [needed = progress.reservations, conditions] engine in
             engine.keepReservations(of: needed.uids, roomFor: needed.rooms)
@@ -175,6 +177,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
                 cluster.warn("no plan can be made for the cordoned nodes: \(error.message)")
             }
         }
+        await evictDirectly()
         if let candidates = progress.drainCandidates(now: now) { await begin(candidates) }
         await moveUnplacedPods()
     }

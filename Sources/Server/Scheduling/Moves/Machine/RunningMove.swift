@@ -77,6 +77,9 @@ struct RunningMove: Equatable, Sendable {
     /// What the old pod of a surge is waiting for, besides its replacement's start.
     var obstacle: SurgeObstacle? { surge?.obstacle ?? detachment?.obstacle }
 
+    /// Whether it is a surge that is neither being completed nor undone.
+    var isWaitingSurge: Bool { surge?.phase == .starting || detachment?.phase == .starting || obstacle != nil }
+
     /// Its name, once it has a node.
     var replacement: String? {
         switch phase {

@@ -57,7 +57,7 @@ extension RebalanceProgress {
             return (request.mode == .plan ? "Planned" : "Moving", "\(plan.moves.counting("move")) \(effect)")
         }
         if plan.isLimited {
-            let left: String = plan.basis.limits.evictionsMax.counting("eviction")
+            let left: String = plan.basis.limits.evictionsMax.counting("move")
             return ("Waiting", "maxEvictionsPerHour leaves \(left), which is too few to free a node")
         }
         if let skipped = failures.skipped.last { return ("Waiting", skipped.message) }

@@ -27,7 +27,7 @@ struct ReviewedMoves: Sendable {
             case .outdated: continue
             case .blocked(let message), .rejected(_, let message): obstacle = obstacle ?? message
             case _ where possible.count < limits.evictionsMax: possible.append(move)
-            default: obstacle = obstacle ?? "maxEvictionsPerHour leaves 0 evictions"
+            default: obstacle = obstacle ?? "maxEvictionsPerHour leaves 0 moves"
             }
             checks += 1
         }

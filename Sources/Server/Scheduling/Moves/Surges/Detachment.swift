@@ -100,7 +100,9 @@ struct Detachment: Equatable, Sendable {
         }
     }
 
-    private mutating func nextPhase(of old: CoreV1.Pod, _ new: CoreV1.Pod?, _ seen: Observation, now: Timestamp) -> Phase {
+    private mutating func nextPhase(of old: CoreV1.Pod, _ new: CoreV1.Pod?, _ seen: Observation, now: Timestamp)
+        -> Phase
+    {
         guard result == nil else { return phase }
         if let result = failure(of: new, replacing: old, seen, now: now) ?? cancellation(seen) {
             return .undoing(result: result, since: now)
@@ -119,7 +121,9 @@ struct Detachment: Equatable, Sendable {
         return .end(result ?? cancelled("it is back in its ReplicaSet"))
     }
 
-    private func undoing(_ old: CoreV1.Pod, _ replacements: [CoreV1.Pod], _ seen: Observation, for time: Duration) -> Action {
+    private func undoing(_ old: CoreV1.Pod, _ replacements: [CoreV1.Pod], _ seen: Observation, for time: Duration)
+        -> Action
+    {
         guard time <= Self.undoingMax else {
             return .end(.stays(move, "it cannot be given back to its ReplicaSet; run the command again", .ofPod))
         }

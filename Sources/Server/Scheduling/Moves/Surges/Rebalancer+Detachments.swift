@@ -55,7 +55,7 @@ extension Rebalancer {
         let observation: Detachment.Observation = Detachment.Observation(
             old: old, pods: pods ?? [], failedNodes: failed, owner: cluster.owners?[record.setUID],
             isSourceHealthy: surroundings.isSourceHealthy, isWanted: progress.terms(of: move).isWanted,
-            probation: progress.request.probation)
+            probation: progress.request.probation(of: move, now: now))
         switch detachment.step(observation, now: now) {
         case .wait: break
         case .end(let step): return step
@@ -78,9 +78,9 @@ extension Rebalancer {
         case .rejected(let error):
             if error.isNotFound || error.isConflict { return }
             let reason: String = "it cannot be evicted: \(error.message)"
+            // An operator that has denied the eviction may remove the pod itself, so the replacement stays for now.
             let waits: Bool = error.code == 429 && progress.terms(of: move).waitsForWebhooks
             detachment.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .ofPod))
-            if error.code != 429 { detachment.phase = .undoing(result: .stays(move, reason, .ofPod), since: now) }
         }
     }
 

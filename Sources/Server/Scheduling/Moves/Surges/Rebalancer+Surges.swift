@@ -40,18 +40,23 @@ extension Rebalancer {
     /// Creates the replacement of a move that has just been reserved.
     mutating func openSurge(_ move: PodMove) async {
         guard let uid = progress.running.first(where: { $0.move == move })?.owner,
-            let (name, pods) = await ask({ engine, conditions in
-                (engine.pod(named: move.pod)?.mobility.ownerName ?? "", engine.podUIDs(ofOwner: uid, conditions))
+            let (name, pods, isSurging) = await ask({ (engine, conditions) -> (String, [String], Bool) in
+                guard let pod = engine.pod(named: move.pod) else { return ("", [], false) }
+                let isSurging: Bool = engine.hasOpenSurge(pod, conditions.owners[uid])
+                return (pod.mobility.ownerName, engine.podUIDs(ofOwner: uid, conditions), isSurging)
             })
         else { return progress.postpone(move, because: "the scheduler is stopping", now: now) }
+        // The name of the first replacement decides which process moves the ReplicaSet's pods.
+        let isFirst: Bool = !progress.running.contains { $0.owner == uid && $0.surge != nil }
+        let replacement: String = SurgeRecord.replacementName(inSet: name, podUIDs: isFirst ? pods : pods + [move.uid])
         let record = SurgeRecord(
-            move: move, replacement: SurgeRecord.replacementName(inSet: name, podUIDs: pods), setName: name,
-            setUID: uid,
-            mover: progress.request.mover)
+            move: move, replacement: replacement, setName: name, setUID: uid, mover: progress.request.mover)
         let changed = "the workload of pod \(move.pod) has changed"
         var surge = Surge(record, startedAt: now)
         do throws(APIError) {
-            guard !name.isEmpty else { return progress.postpone(move, because: changed, now: now) }
+            guard !name.isEmpty, !isFirst || !isSurging else {
+                return progress.postpone(move, because: changed, now: now)
+            }
             let set = try await cluster.client.get(AppsV1.ReplicaSet.self, namespace: move.pod.namespace, name: name)
             guard set.metadata.uid == uid, set.metadata.generation == progress.ownerGeneration(of: move) else {
                 return progress.postpone(move, because: changed, now: now)
@@ -133,7 +138,8 @@ extension Rebalancer {
         let old: CoreV1.Pod? = try await cluster.client.pod(named: record.move.pod)
         let observation = Surge.Observation(
             old: old, new: new, owner: cluster.owners?[record.setUID], surroundings: surroundings,
-            isWanted: progress.terms(of: record.move).isWanted, probation: progress.request.probation,
+            isWanted: progress.terms(of: record.move).isWanted,
+            probation: progress.request.probation(of: record.move, now: now),
             newUnchangedFor: new.map(cluster.timeUnchanged) ?? .zero)
         switch surge.step(observation, now: now) {
         case .wait: break
@@ -169,7 +175,11 @@ extension Rebalancer {
         guard surge.phase == .proven else { return }
         var refused: (text: String, setback: Setback) = ("it cannot be evicted", .ofPod)
         do throws(APIError) {
-            try await cluster.evict(move, isDryRun: true)
+            do throws(APIError) { try await cluster.evict(move, isDryRun: true) } catch {
+                guard error.code == 429, progress.terms(of: move).waitsForWebhooks else { throw error }
+                // An operator may be waiting for a real request, as kubectl sends it.
+                return try await cluster.evict(move, isDryRun: false)
+            }
             refused = ("it or its replacement cannot be changed", .ofWay)
             try await handOver(new, marking: old, surge.record)
         } catch {

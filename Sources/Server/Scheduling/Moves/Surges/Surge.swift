@@ -173,7 +173,8 @@ struct Surge: Equatable, Sendable {
             return failure
         }
         let limit = Duration.seconds(seen.owner?.startSecondsMax ?? 0)
-        guard seen.owner != nil, now - startedAt > limit + probation.duration, probation.passedFor(now: now) == nil else {
+        guard seen.owner != nil, now - startedAt > limit + probation.duration, probation.passedFor(now: now) == nil
+        else {
             return nil
         }
         return .late(move, after: limit)
@@ -186,7 +187,7 @@ struct Surge: Equatable, Sendable {
         // Without the old pod, the replacement is worth waiting for whatever has changed.
         guard seen.isOldServing else { return nil }
         // An autoscaler may have added a replica because of the extra pod, and would do so at each attempt.
-        if move.isDrain { replicas = max(replicas ?? 0, owner.replicas) }
+        replicas = max(replicas ?? 0, owner.replicas)
         if owner.isSuperseded || owner.replicas != replicas { return cancelled("its workload has changed") }
         return seen.surroundings.isAllowed ? nil : cancelled("the pod or one of the nodes has changed")
     }

@@ -23,9 +23,12 @@ package final class ClusterMirror {
     /// The usage of pods is read again after this time.
     private static let usageAgeMax: Duration = .seconds(60)
 
-    /// What must be listed and watched. Without access to devices, the pods that claim them stay.
+    /// What must be listed and watched. Without access to devices or EndpointSlices, the pods that depend on them stay.
     package static var requiredKinds: [MessageType] {
-        let optional: [MessageType] = DeviceFeeds.kinds + [MartletSchedulingV1.SchedulingPolicy.messageType]
+        let optional: [MessageType] =
+            DeviceFeeds.kinds + [
+                MartletSchedulingV1.SchedulingPolicy.messageType, DiscoveryV1.EndpointSlice.messageType,
+            ]
         return ClusterFeeds.kinds.filter { !optional.contains($0) }
     }
 
@@ -89,6 +92,7 @@ package final class ClusterMirror {
 
     package func ask<Answer>(_ body: (inout SchedulerEngine) -> Answer) -> Answer {
         catchUp()
+        advisor.engine.endpoints = feeds.owners?.endpoints
         return body(&advisor.engine)
     }
 
@@ -110,6 +114,9 @@ package final class ClusterMirror {
         } else {
             snapshot.setUsage(await UsageReading(from: client, time: time))
             usage = (time.uptime, snapshot.contents.usage, snapshot.usageFailure)
+        }
+        if limits.drainedNodes.isEmpty, !limits.options.balances, snapshot.contents.usage == ClusterUsage() {
+            snapshot.usageFailure = snapshot.usageFailure ?? "the cluster has none; install metrics-server"
         }
         var simulation = SimulationRequest(limits)
         simulation.strategy = settings.strategy

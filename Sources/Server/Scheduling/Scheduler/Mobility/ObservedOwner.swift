@@ -87,11 +87,10 @@ struct ObservedOwner: Sendable {
         return PodRequests(pod)
     }
 
-    /// Combines sets with their Deployments and autoscalers. Sets and Deployments are keyed by UID.
+    /// Combines sets with their Deployments. Both are keyed by UID.
     static func describe(
-        _ sets: [String: ObservedOwner], _ deployments: [String: ObservedRollout], _ autoscalers: [ObservedAutoscaling]
+        _ sets: [String: ObservedOwner], _ deployments: [String: ObservedRollout]
     ) -> [String: OwnerDescription] {
-        let byTarget = Dictionary(grouping: autoscalers, by: \.deployment)
         var activeSets: [String: Int] = [:]
         for set in sets.values where set.description.replicas > 0 {
             if let parent = set.description.parent { activeSets[parent, default: 0] += 1 }
@@ -101,10 +100,9 @@ struct ObservedOwner: Sendable {
             // This also detects the rollouts of other controllers, such as Argo Rollouts.
             if let parent = owner.parent, activeSets[parent, default: 0] > 1 { owner.isSuperseded = true }
             if let rollout = owner.parent.flatMap({ deployments[$0] }) {
-                owner.canSurge = rollout.allowsSurge
+                owner.canSurge = rollout.surgesMax > 0
                 owner.startSecondsMax = max(rollout.progressDeadlineSeconds, set.probeSeconds)
-                owner.autoscalesUntilSeconds =
-                    byTarget[rollout.name]?.map { $0.endOfRisk(replicas: rollout.replicas) }.max() ?? .min
+                owner.surgesMax = max(1, rollout.surgesMax)
                 if rollout.replacesPods { owner.isSuperseded = true }
                 if !rollout.isObserved || rollout.replicas != owner.replicas { owner.isSettled = false }
             }
@@ -116,10 +114,9 @@ struct ObservedOwner: Sendable {
 
 /// What a Deployment means for the pods of its ReplicaSets.
 struct ObservedRollout: Sendable {
-    let name: PodName
     let replicas: Int
     let progressDeadlineSeconds: Int
-    let allowsSurge: Bool
+    let surgesMax: Int
     /// Whether its controller has seen the current spec.
     let isObserved: Bool
     /// Whether it is being deleted, or has pods of an old template.
@@ -129,12 +126,12 @@ struct ObservedRollout: Sendable {
         let status: AppsV1.DeploymentStatus = deployment.status
         let strategy: AppsV1.DeploymentStrategy = deployment.spec.strategy
         let hasStatus: Bool = status.observedGeneration > 0
-        name = PodName(deployment.metadata.namespace, deployment.metadata.name)
         replicas = deployment.spec.replicas ?? 1
         progressDeadlineSeconds = deployment.spec.progressDeadlineSeconds ?? 600
         // The default is 25 %, rounded up. Only a dump can have an invalid value.
-        let surge: Int = strategy.rollingUpdate?.maxSurge.map { (try? $0.scaled(to: 1, roundingUp: true)) ?? 0 } ?? 1
-        allowsSurge = strategy.type != "Recreate" && surge > 0
+        let size: Int = max(1, replicas)
+        let surge: Int? = strategy.rollingUpdate?.maxSurge.map { (try? $0.scaled(to: size, roundingUp: true)) ?? 0 }
+        surgesMax = strategy.type == "Recreate" ? 0 : surge ?? (size - 1) / 4 + 1
         isObserved = !hasStatus || status.observedGeneration >= deployment.metadata.generation
         replacesPods =
             deployment.metadata.isBeingDeleted || hasStatus && status.updatedReplicas < status.replicas

@@ -5,19 +5,19 @@ import SchedulerEngine
 import Synchronization
 import Wire
 
-/// Watches the controllers of pods. Only plans and their execution need them.
+/// Watches the controllers of pods, and the endpoints of Services. Only plans and their execution need them.
 final class OwnerFeeds: Sendable {
     private struct State {
         var sets: [String: ObservedOwner] = [:]
         var deployments: [String: ObservedRollout] = [:]
-        var autoscalers: [String: ObservedAutoscaling] = [:]
+        var endpoints: ServiceEndpoints = ServiceEndpoints()
         var described: [String: OwnerDescription]?
         var changes: UInt64 = 0
     }
 
     static let kinds = [
         AppsV1.ReplicaSet.messageType, AppsV1.StatefulSet.messageType, CoreV1.ReplicationController.messageType,
-        AppsV1.Deployment.messageType, AutoscalingV2.HorizontalPodAutoscaler.messageType,
+        AppsV1.Deployment.messageType, DiscoveryV1.EndpointSlice.messageType,
     ]
 
     private let replicaSets = ResourceFeed<AppsV1.ReplicaSet, String, ObservedOwner>(
@@ -29,8 +29,8 @@ final class OwnerFeeds: Sendable {
     /// kube-scheduler's role cannot read these two.
     private let deployments = ResourceFeed<AppsV1.Deployment, String, ObservedRollout>(
         name: \.uid, describe: { ObservedRollout($0) }, isOptional: true)
-    private let autoscalers = ResourceFeed<AutoscalingV2.HorizontalPodAutoscaler, String, ObservedAutoscaling>(
-        name: \.uid, describe: { ObservedAutoscaling($0) }, isOptional: true)
+    private let slices = ResourceFeed<DiscoveryV1.EndpointSlice, PodName, ServiceEndpoints.Slice>(
+        name: { PodName($0.namespace, $0.name) }, describe: { ServiceEndpoints.Slice($0) }, isOptional: true)
     private let state = Mutex(State())
 
     /// Watches until the task is cancelled. Calls `notify` when there are updates.
@@ -46,13 +46,13 @@ final class OwnerFeeds: Sendable {
             group.addTask { [self] in await statefulSets.run(client, time, logger, notify: receive) }
             group.addTask { [self] in await controllers.run(client, time, logger, notify: receive) }
             group.addTask { [self] in await deployments.run(client, time, logger, notify: receive) }
-            group.addTask { [self] in await autoscalers.run(client, time, logger, notify: receive) }
+            group.addTask { [self] in await slices.run(client, time, logger, notify: receive) }
         }
     }
 
     var isComplete: Bool {
         replicaSets.isComplete && statefulSets.isComplete && controllers.isComplete && deployments.isComplete
-            && autoscalers.isComplete
+            && slices.isComplete
     }
 
     /// Increases with each change.
@@ -64,7 +64,7 @@ final class OwnerFeeds: Sendable {
         statefulSets.add(object)
         controllers.add(object)
         deployments.add(object)
-        autoscalers.add(object)
+        slices.add(object)
     }
 
     /// The controllers by UID.
@@ -72,19 +72,28 @@ final class OwnerFeeds: Sendable {
         applyUpdates()
         return state.withLock { state in
             if let known = state.described { return known }
-            let owners = ObservedOwner.describe(state.sets, state.deployments, Array(state.autoscalers.values))
+            let owners = ObservedOwner.describe(state.sets, state.deployments)
             state.described = owners
             return owners
         }
+    }
+
+    /// nil if the EndpointSlices may not be read.
+    var endpoints: ServiceEndpoints? {
+        guard !slices.isUnreadable else { return nil }
+        applyUpdates()
+        return state.withLock { $0.endpoints }
     }
 
     private func applyUpdates() {
         state.withLock { state in
             let sets = replicaSets.drain() + statefulSets.drain() + controllers.drain()
             let rollouts = deployments.drain()
-            let scalers = autoscalers.drain()
-            if sets.isEmpty, rollouts.isEmpty, scalers.isEmpty { return }
-            for update in scalers { state.autoscalers[update.name] = update.description }
+            for update in slices.drain() {
+                state.endpoints.update(update.description, named: update.name)
+                state.changes += 1
+            }
+            if sets.isEmpty, rollouts.isEmpty { return }
             for update in sets { state.sets[update.name] = update.description }
             for update in rollouts { state.deployments[update.name] = update.description }
             state.described = nil

@@ -17,6 +17,7 @@ extension PodMobility {
         isReady =
             described.nodeName != nil && pod.isReady
         hasRestarted = described.nodeName != nil && pod.hasRestarted
+        if described.startedAtSeconds != nil || isReady { addresses = pod.status.podIPs.map(\.ip) }
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }
         let annotations: [String: String] = pod.metadata.annotations
         isDetached = ownerKind == "Deployment" && annotations[MoveAnnotation.detached] != nil

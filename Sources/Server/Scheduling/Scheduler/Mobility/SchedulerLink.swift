@@ -45,7 +45,10 @@ package struct SchedulerLink: Sendable {
 
     /// Runs `body` between two decisions of the engine. Returns nil if the task is cancelled.
     package func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) async -> Answer? {
-        await engine.ask { engine, _ in body(&engine) }
+        await engine.ask { [endpoints = ownerFeeds.endpoints] engine, _ in
+            engine.endpoints = endpoints
+            return body(&engine)
+        }
     }
 
     package func plan(
@@ -62,6 +65,7 @@ package struct SchedulerLink: Sendable {
         }
         guard var snapshot = taken else { throw .timeout() }
         snapshot.contents.owners = ownerFeeds.descriptions
+        snapshot.contents.endpoints = ownerFeeds.endpoints
         snapshot.removeOwnTaints()
         snapshot.contents.nowSeconds = time.now.seconds
         if reading.sample.isEmpty { snapshot.setUsage(reading) }

@@ -145,6 +145,7 @@ final class AdvisorEngine {
     var snapshot: ClusterSnapshot {
         var contents = engine.contents
         contents.owners = owners?.descriptions ?? [:]
+        contents.endpoints = owners?.endpoints
         (contents.namespaces, contents.services) = (namespaces, services)
         return ClusterSnapshot(
             contents: contents, volumes: volumes, claimTemplates: claimTemplates, strategy: strategy)

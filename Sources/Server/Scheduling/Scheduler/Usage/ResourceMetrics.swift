@@ -42,12 +42,16 @@ struct ResourceMetrics: Sendable {
             return now - time <= Self.ageMax
         }
         func amounts(_ usage: [String: Quantity]) -> UsedAmounts { ResourceAmounts(usage).cpuAndMemory }
+        func isValid(_ usage: [String: Quantity]) -> Bool { usage.values.allSatisfy { $0.milliunits >= 0 } }
         var sample = UsageSample()
-        for pod in pods where isFresh(pod.timestamp) {
+        for pod in pods where isFresh(pod.timestamp) && pod.containers.allSatisfy({ isValid($0.usage) }) {
             let name = PodName(pod.metadata.namespace, pod.metadata.name)
             sample.pods[name] = pod.containers.reduce(.zero) { $0 + amounts($1.usage) }
         }
-        for node in nodes where isFresh(node.timestamp) { sample.nodes[node.metadata.name] = amounts(node.usage) }
+        for node in nodes {
+            sample.nodeSeconds[node.metadata.name] = node.timestamp?.seconds ?? .max
+            if isFresh(node.timestamp), isValid(node.usage) { sample.nodes[node.metadata.name] = amounts(node.usage) }
+        }
         return sample
     }
 

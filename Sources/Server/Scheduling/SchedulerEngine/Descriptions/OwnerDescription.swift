@@ -20,8 +20,8 @@ public struct OwnerDescription: Equatable, Sendable {
     public var parent: String?
     /// How long a new pod may take to become ready, by its Deployment's progress deadline and by its probes.
     public var startSecondsMax = 300
-    /// Until this time, in seconds since 1970, an extra pod may make a HorizontalPodAutoscaler add a replica.
-    public var autoscalesUntilSeconds: Int64 = .min
+    /// Its Deployment's `maxSurge` in pods, and at least one.
+    public var surgesMax: Int = 1
     /// metadata.generation.
     public var generation = 0
     public var minReadySeconds = 0

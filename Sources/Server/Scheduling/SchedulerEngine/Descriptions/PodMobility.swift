@@ -21,6 +21,8 @@ public struct PodMobility: Hashable, Sendable {
     public var isReady = false
     /// Whether one of its containers has restarted.
     public var hasRestarted = false
+    /// status.podIPs.
+    public var addresses: [String] = []
     /// Kind and name of its controller; empty without one.
     public var ownerKind = ""
     public var ownerName = ""
@@ -83,16 +85,13 @@ extension PodDescription {
     }
 
     /// Why a replacement that names its node cannot start first. No scheduler binds volumes or allocates devices for it.
-    ///
-    /// - Parameter isDrain: A drain accepts that an autoscaler adds a spare replica.
-    func surgeObstacle(_ owner: OwnerDescription?, isDrain: Bool, nowSeconds: Int64) -> String? {
+    func surgeObstacle(_ owner: OwnerDescription?) -> String? {
         if let obstacle = extraPodObstacle(owner) { return obstacle }
         if owner?.hasGates == true { return "its scheduling gates need the scheduler" }
         if mobility.hasEphemeralClaim || deviceClaims != nil || devices != nil {
             return "it needs the scheduler for its volumes or devices"
         }
-        let autoscales: Bool = !isDrain && owner?.autoscalesUntilSeconds ?? .min > nowSeconds
-        return autoscales ? "an extra pod could make its autoscaler add a replica" : nil
+        return nil
     }
 
     /// The labels that its replacement is expected to have. An operator may have given this pod further ones.

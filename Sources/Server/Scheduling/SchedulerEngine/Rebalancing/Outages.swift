@@ -2,6 +2,8 @@
 public typealias Departures = [String: Labels?]
 
 /// Finds what has no ready pod without a certain one: its workload, Services and disruption budgets.
+///
+/// A Service's endpoints come from its EndpointSlices. They lag behind the pods, so its selector must agree that one is left.
 struct Outages {
     private struct Key: Hashable {
         var namespace: String
@@ -14,6 +16,8 @@ struct Outages {
     private static let memberLabels: [String] = ["statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"]
 
     private var known: [Key: [Group]] = [:]
+    private var podsByAddress: [String: [PodEntry]]?
+    private var hasServiceWithoutSelector: Bool?
 
     /// Returns titles such as `Service shop/db-primary`.
     ///
@@ -22,7 +26,9 @@ struct Outages {
         byRemoving pod: PodDescription, replacement: Labels?, after departures: Departures = [:],
         in engine: borrowing SchedulerEngine
     ) -> [String] {
-        guard let entry = engine.pods[pod.name], engine.isServing(entry) else { return [] }
+        guard let entry = engine.pods[pod.name], !pod.isBeingDeleted else { return [] }
+        let observed: [String] = services(endingWith: entry, replacement: replacement, departures, engine)
+        guard engine.isServing(entry) else { return observed }
         let siblings: [PodEntry] = pod.owner.flatMap { engine.table.podsByOwner[$0] } ?? []
         var titles: [String] = []
         if replacement == nil, pod.isLongRunning,
@@ -37,7 +43,66 @@ struct Outages {
                 titles.append(title)
             }
         }
-        return titles
+        return titles + observed.filter { !titles.contains($0) }
+    }
+
+    /// Says why the pod may be the last endpoint of a Service that ``caused(byRemoving:replacement:after:in:)`` misses.
+    mutating func doubt(about pod: PodDescription, in engine: borrowing SchedulerEngine) -> KeptNode.Cause? {
+        guard engine.endpoints == nil else { return nil }
+        let services: [String: [String: Labels]] = engine.interPod.services
+        if hasServiceWithoutSelector == nil {
+            hasServiceWithoutSelector = services.contains { namespace, selectors in
+                selectors.contains { $0.value.isEmpty && PodName(namespace, $0.key) != ServiceEndpoints.apiService }
+            }
+        }
+        let isSelected: Bool = services[pod.name.namespace, default: [:]].values.contains {
+            !$0.isEmpty && LabelSelector(matching: $0).accepts(pod.labels)
+        }
+        guard isSelected || hasServiceWithoutSelector == true else { return nil }
+        let text: String =
+            "may be a Service's last endpoint, which is not checked; grant list and watch for endpointslices"
+        return KeptNode.Cause(.lastEndpoint, pod: pod.name, text)
+    }
+
+    /// The Services whose slices list no other endpoint that stays. Only a selector shows that a replacement will follow.
+    private mutating func services(
+        endingWith leaving: PodEntry, replacement: Labels?, _ departures: Departures,
+        _ engine: borrowing SchedulerEngine
+    ) -> [String] {
+        guard let endpoints = engine.endpoints else { return [] }
+        var titles: [String] = []
+        services: for service in endpoints.services(of: leaving.description) {
+            let selector: Labels = engine.interPod.services[service.namespace]?[service.name] ?? [:]
+            func selects(_ labels: Labels?) -> Bool {
+                !selector.isEmpty && labels.map(LabelSelector(matching: selector).accepts) == true
+            }
+            if selects(replacement) || Self.memberLabels.contains(where: { selector[$0] != nil }) { continue }
+            if !selector.isEmpty, !engine.isServing(leaving) { continue }
+            for target in endpoints.targets(of: service) {
+                guard let pods = pods(at: target, engine) else { continue services }
+                if pods.contains(where: { $0 === leaving }) { continue }
+                for pod in pods where engine.isServing(pod) {
+                    if departures[pod.description.uid].map(selects) ?? true { continue services }
+                }
+            }
+            titles.append("Service \(service)")
+        }
+        return titles.sorted()
+    }
+
+    /// Returns nil for an address outside of the cluster's pods.
+    private mutating func pods(at target: ServiceEndpoints.Target, _ engine: borrowing SchedulerEngine) -> [PodEntry]? {
+        switch target {
+        case .pod(let name): return engine.pods[name].map { [$0] } ?? []
+        case .address(let address):
+            if let podsByAddress { return podsByAddress[address] }
+            var index: [String: [PodEntry]] = [:]
+            for pod in engine.pods.values {
+                for own in pod.description.mobility.addresses { index[own, default: []].append(pod) }
+            }
+            podsByAddress = index
+            return index[address]
+        }
     }
 
     private static func isServed(
@@ -107,7 +172,7 @@ extension SchedulerEngine {
     /// The pods whose moves have begun, although they may still look ready.
     public func departures(_ conditions: MoveConditions) -> Departures {
         var departures: Departures = conditions.departures
-        for place in reservations.places.values {
+        for place in reservations.places.values where departures[place.move.uid] == nil {
             guard let pod = activePod(of: place.move)?.description else { continue }
             let labels: Labels? = place.move.surges ? pod.replacementLabels(conditions.owners[place.owner]) : nil
             departures.updateValue(labels, forKey: pod.uid)

@@ -35,7 +35,7 @@ struct Reservations {
         }
     }
 
-    /// By the UID of the controller: one pod of a workload moves at a time.
+    /// A surge by the UID of its pod. An eviction by that of the controller, which has one at a time.
     var places: [String: Place] = [:]
     /// Placeholders of waiting pods, by their names.
     var rooms: [PodName: PodEntry] = [:]

@@ -5,8 +5,8 @@ public struct MoveConditions: Sendable {
     public var owners: [String: OwnerDescription]
     /// Seconds since 1970.
     public var nowSeconds: Int64
-    /// How long the replacement of a long-running pod must stay ready.
-    public var probation = Duration.zero
+    /// By the UID of a long-running pod that is moving: how long its replacement must stay ready.
+    public var probations: [String: Duration] = [:]
     /// Those that have no reservation.
     public var departures: Departures = [:]
 
@@ -15,6 +15,9 @@ public struct MoveConditions: Sendable {
         self.owners = owners
         self.nowSeconds = nowSeconds
     }
+
+    /// How many pods of a controller may begin to surge together.
+    public func surgesMax(of owner: String) -> Int { options.isExplicitDrain ? owners[owner]?.surgesMax ?? 1 : 1 }
 }
 
 /// Whether a move can begin now.
@@ -48,8 +51,14 @@ extension SchedulerEngine {
         else { return .outdated }
         let pod: PodDescription = entry.description
         let owner: OwnerDescription? = conditions.owners[uid]
-        let surges: Bool = pod.surgeObstacle(owner, isDrain: move.isDrain, nowSeconds: conditions.nowSeconds) == nil
-        guard reservations.places[uid] == nil, !hasOpenSurge(pod, owner) else { return .workloadBusy }
+        let surges: Bool = pod.surgeObstacle(owner) == nil
+        let begun: [Reservations.Place] = reservations.places.values.filter { $0.owner == uid }
+        let countMax: Int = surges && begun.allSatisfy(\.move.surges) ? conditions.surgesMax(of: uid) : 1
+        guard begun.count < countMax, reservations.places[move.uid] == nil, !hasOpenSurge(pod, owner) else {
+            return .workloadBusy
+        }
+        var outages: Outages = Outages()
+        if !move.isDrain, let doubt = outages.doubt(about: pod, in: self) { return .blocked(doubt.message) }
         guard surges || !move.surges else { return .outdated }
         if let verdict = verdict(onOwnerOf: pod, uid, surges: surges, conditions) { return verdict }
         let labels: Labels? = surges ? pod.replacementLabels(owner) : nil

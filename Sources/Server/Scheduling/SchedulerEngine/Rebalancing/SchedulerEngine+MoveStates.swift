@@ -64,7 +64,8 @@ extension SchedulerEngine {
         guard let node = pod.nodeName else { return .awaitsReplacement }
         if pod.isLongRunning, place.awaitsReadiness, pod.mobility.hasRestarted { return .restarted }
         let wait: Duration = max(
-            .seconds(owner?.minReadySeconds ?? 0), pod.isLongRunning ? conditions.probation : .zero)
+            .seconds(owner?.minReadySeconds ?? 0),
+            pod.isLongRunning ? conditions.probations[place.move.uid] ?? .zero : .zero)
         let isProven: Bool = !place.awaitsReadiness || place.readySince.map { now - $0 >= wait } == true
         let holdsRoom: Bool = place.move.makesRoomFor != nil && evictedPod(of: place.move) != nil
         guard isProven, !holdsRoom else { return .starting(replacement: pod.name.name) }

@@ -50,9 +50,9 @@ extension SchedulerEngine {
     ///   - uids: Of the evicted pods.
     ///   - waiting: The waiting pods that still need their room.
     public mutating func keepReservations(of uids: Set<String>, roomFor waiting: Set<PodName>) {
-        for (owner, place) in reservations.places where !uids.contains(place.move.uid) {
+        for (key, place) in reservations.places where !uids.contains(place.move.uid) {
             if let placeholder = place.placeholder { nominate(placeholder, to: nil) }
-            reservations.places[owner] = nil
+            reservations.places[key] = nil
         }
         for (name, placeholder) in reservations.rooms where !waiting.contains(name) || pods[name]?.isWaiting != true {
             if let pod = pods[name], pod.isWaiting, pod.nominatedNode == nil {
@@ -106,7 +106,7 @@ extension SchedulerEngine {
     }
 
     private mutating func keep(_ place: Reservations.Place, like pod: PodEntry?) {
-        reservations.places[place.owner] = place
+        reservations.places[place.move.surges ? place.move.uid : place.owner] = place
         place.placeholder = pod.map { placeholder(like: $0, on: place.move.to) }
         guard let name = place.move.makesRoomFor, reservations.rooms[name] == nil, let waiting = pods[name],
             waiting.isWaiting

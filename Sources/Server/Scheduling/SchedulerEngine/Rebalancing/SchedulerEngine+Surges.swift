@@ -52,8 +52,7 @@ extension SchedulerEngine {
     /// Why the pod of a move cannot surge to a target; nil if it can.
     public func surgeObstacle(to move: PodMove, _ conditions: MoveConditions) -> String? {
         guard let pod = activePod(of: move)?.description else { return nil }
-        return pod.surgeObstacle(
-            pod.owner.flatMap { conditions.owners[$0] }, isDrain: move.isDrain, nowSeconds: conditions.nowSeconds)
+        return pod.surgeObstacle(pod.owner.flatMap { conditions.owners[$0] })
     }
 
     /// Whether a new pod of one of these controllers may still become ready.

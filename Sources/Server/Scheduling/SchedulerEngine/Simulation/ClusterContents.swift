@@ -6,6 +6,8 @@ public struct ClusterContents: Sendable {
     public var namespaces: [String: Labels] = [:]
     /// The selectors of services, by namespace and name.
     public var services: [PodName: Labels] = [:]
+    /// nil if the EndpointSlices may not be read.
+    public var endpoints: ServiceEndpoints? = ServiceEndpoints()
     public var budgets: [PodName: DisruptionBudget] = [:]
     public var usage: ClusterUsage = ClusterUsage()
     /// The time of the contents, in seconds since 1970.
@@ -71,6 +73,7 @@ extension SchedulerEngine {
         contents.nodes = table.nodes.compactMap { $0?.description }
         contents.nodeVolumes = table.volumes
         contents.budgets = budgets
+        contents.endpoints = endpoints
         contents.usage = clusterInputs.usage
         contents.profiles = configuration.profiles
         contents.devices = devices.contents

@@ -28,6 +28,7 @@ public struct PlacementSimulation: ~Copyable {
         var engine = SchedulerEngine(
             .init(profiles: cluster.profiles, deviceSelectors: cluster.devices.selectors), strategy: strategy)
         engine.clusterInputs.usage = cluster.usage
+        engine.endpoints = cluster.endpoints
         for node in cluster.nodes { engine.upsert(node) }
         for (name, volumes) in cluster.nodeVolumes { engine.update(volumes, ofNode: name) }
         for (name, labels) in cluster.namespaces { engine.update(namespace: name, labels: labels) }

@@ -54,6 +54,11 @@ struct UsageEstimates {
 
     func used(by pod: PodEntry) -> UsedAmounts { usage.pods[pod.description.name] ?? expected(of: pod.podClass) }
 
+    /// What a pod adds to the ``overhead(of:)`` a node.
+    func used(by pod: PodEntry, on node: NodeDescription) -> UsedAmounts {
+        usage.podsInOverhead[node.name]?.contains(pod.description.name) == true ? .zero : used(by: pod)
+    }
+
     func overhead(of node: NodeDescription) -> UsedAmounts { usage.overhead[node.name] ?? .zero }
 }
 

@@ -42,7 +42,10 @@ extension SchedulerEngine {
 
     /// Adds a sample to the smoothed usage. After an empty one, requests take its place.
     public mutating func record(_ sample: UsageSample, now: Duration) {
-        var usage = ClusterUsage(sample) { [pods] in pods[$0]?.nodeName }
+        var usage = ClusterUsage()
+        for case let node? in table.nodes {
+            usage.add(node.description, with: node.pods.lazy.map(\.description), from: sample)
+        }
         usage.smooth(with: clusterInputs.usage, age: max(now - usageRecordedAt, .zero))
         usageRecordedAt = now
         clusterInputs.usage = usage

@@ -24,7 +24,9 @@ final class UsageInput {
         for node in nodes {
             var sum: UsedAmounts = .zero
             if let info = table.nodes[node] {
-                sum = info.pods.reduce(estimates.overhead(of: info.description)) { $0 + estimates.used(by: $1) }
+                sum = info.pods.reduce(estimates.overhead(of: info.description)) {
+                    $0 + estimates.used(by: $1, on: info.description)
+                }
             }
             for row in 0..<2 { used[row * table.stride + node] = Self.whole(sum[row]) }
         }

@@ -89,6 +89,7 @@ struct Anchors {
         {
             causes.insert(.init(.noSurge, pod: pod.name, "cannot name its node, because \(obstacle)"), at: 0)
         }
+        if limits.drainedNodes.isEmpty, let doubt = outages.doubt(about: pod, in: engine) { causes.append(doubt) }
         let replacement: Labels? = facts.labelsOfSurge(for: pod)
         // The extra pod satisfies a budget only if the surge causes no outage.
         if let cause = budgets.obstacle(to: pod),

@@ -39,6 +39,8 @@ public struct ConsolidationLimits: Equatable, Sendable {
     public var movablePods: Set<String>?
     /// UIDs of the only pods that may move without a surge; nil for all.
     public var evictablePods: Set<String>?
+    /// Whether the scheduler keeps the target of an evicted pod for its replacement. A command has no such control.
+    public var reservesTargets: Bool = true
     /// If there are any, the plan moves pods off these nodes, and does nothing else.
     public var drainedNodes: Set<String> = []
     public var options = PlanOptions()

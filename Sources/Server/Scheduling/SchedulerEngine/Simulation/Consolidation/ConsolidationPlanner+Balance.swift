@@ -118,7 +118,7 @@ extension ConsolidationPlanner {
     /// The busiest first.
     private func overloads() -> [(problem: Problem, imbalance: Imbalance)] {
         let nodes: [Int] = engine.table.nodes.indices.filter { node in
-            overload(of: node) > 0
+            isMeasured(node) && excess(trial.used[node], on: node) > 0
                 && engine.table.nodes[node].map { limits.options.nodes.accepts($0.description.labels) } == true
         }
         return nodes.sorted { (overload(of: $0), $1) > (overload(of: $1), $0) }.map { node in
@@ -132,9 +132,14 @@ extension ConsolidationPlanner {
         }
     }
 
-    /// The sum of the fractions of CPU and memory above the limit.
+    /// The excess that is expected to last.
     private func overload(of node: Int, without pod: PodEntry? = nil) -> Double {
-        let used: UsedAmounts = trial.used[node] - (pod.map(trial.estimates.used) ?? .zero)
+        let relief: UsedAmounts = pod.flatMap { facts.usage.pods[$0.description.name] } ?? .zero
+        return excess(trial.used[node] - trial.startUp.byNode[node] - relief, on: node)
+    }
+
+    /// The sum of the fractions of CPU and memory above the limit.
+    private func excess(_ used: UsedAmounts, on node: Int) -> Double {
         // Sums of floating-point numbers must not take a node that is exactly at the limit above it.
         let limit: Double = Double(limits.options.usagePercentMax) / 100 + 1e-9
         return pointwiseMax(share(used, of: node) - limit, .zero).sum()
@@ -157,7 +162,12 @@ extension ConsolidationPlanner {
         let isRelieved: Bool = overload(of: node) == 0
         if !isRelieved { trial.undo(to: worthwhile, in: &engine) }
         commit(balancing: .usage)
-        return isRelieved ? nil : cause ?? .init(.usage, "what is left does not belong to pods that can move")
+        guard isRelieved else {
+            return cause ?? .init(.usage, "what is left does not belong to measured pods that can move")
+        }
+        let isStarting: Bool = excess(trial.used[node], on: node) > 0
+        return isStarting
+            ? .init(.minAge, "the excess may be the start-up load of pods younger than five minutes") : nil
     }
 
     /// The smallest pod that suffices, or else the one that helps most.
@@ -174,6 +184,9 @@ extension ConsolidationPlanner {
     /// A surge marks its replacement. After an eviction, any young pod may be one.
     private func rest(of entry: PodEntry) -> KeptNode.Cause? {
         let pod: PodDescription = entry.description
+        if trial.startUp.pods.contains(entry.number) {
+            return .init(.minAge, pod: pod.name, "is younger than five minutes")
+        }
         guard pod.createdAtSeconds > facts.nowSeconds - Self.restSeconds else { return nil }
         if pod.replaces != nil { return .init(.minAge, pod: pod.name, "was moved less than an hour ago") }
         return facts.surges(pod) ? nil : .init(.minAge, pod: pod.name, "cannot surge, and is less than an hour old")
@@ -196,7 +209,7 @@ extension ConsolidationPlanner {
         let name: String? = engine.nodeName(at: node)
         let fromNode: Int = plan.moves.count { $0.from == name } + trial.steps.count
         let isAllowed: Bool = trial.steps.count < evictionsLeft && fromNode < limits.evictionsPerNodeMax
-        return isAllowed ? nil : .init(.evictionLimit, "the limit on evictions is reached")
+        return isAllowed ? nil : .init(.evictionLimit, "the limit on moves is reached")
     }
 
     /// Places a lifted pod, if possible on a node that is in use. Otherwise puts it back, and returns why.

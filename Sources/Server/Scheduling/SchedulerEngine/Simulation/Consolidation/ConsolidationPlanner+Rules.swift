@@ -32,6 +32,7 @@ extension ConsolidationPlanner {
         keepBelowUsageLimit(pod, &found)
         keepSoftRules(of: pod, from: origin, cache, &found)
         keepSpread(of: pod, from: origin, &found)
+        keepToScheduler(pod, cache, &found)
         return found
     }
 
@@ -62,6 +63,11 @@ extension ConsolidationPlanner {
     }
 
     private func keepBelowUsageLimit(_ pod: PodEntry, _ found: inout Candidates) {
+        if !facts.usage.unmeasuredNodes.isEmpty {
+            found.exclude(.init(.usage, pod: pod.description.name, "fits only on nodes whose usage is not measured")) {
+                !isMeasured($0)
+            }
+        }
         guard !facts.usage.isEmpty else { return }
         let percent: Int = limits.options.targetUsagePercentMax
         let own: UsedAmounts = trial.estimates.used(by: pod)
@@ -71,6 +77,8 @@ extension ConsolidationPlanner {
             return (0..<2).contains { own[$0] > 0 && load[$0] > Double(percent) / 100 }
         }
     }
+
+    func isMeasured(_ node: Int) -> Bool { !facts.usage.unmeasuredNodes.contains(engine.nodeName(at: node) ?? "") }
 
     /// The fractions of a node's CPU and memory. Zero for what it does not offer.
     func share(_ amounts: UsedAmounts, of node: Int) -> UsedAmounts {

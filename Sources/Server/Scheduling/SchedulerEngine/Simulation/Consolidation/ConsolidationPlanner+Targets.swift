@@ -82,6 +82,9 @@ extension ConsolidationPlanner {
                 remedy: "raise maxSkew, or spread over zones instead")
         }
         var text = limits.drainedNodes.isEmpty ? "fits on no other node in use" : "fits on no other node"
+        // The nodes of other pools say nothing about why the pod's own pool has no place.
+        let inPool = nodesByStatus.filter { $0.key.rawValue > FilterStatus.affinity.rawValue }
+        if !inPool.isEmpty { nodesByStatus = inPool }
         if let usual = nodesByStatus.max(by: { ($0.value.count, $0.key.rawValue) < ($1.value.count, $1.key.rawValue) })
         {
             let reasons: [String] = engine.table.reasons(for: usual.key, NodeTrial(usual.value.example), pod.podClass)

@@ -53,8 +53,6 @@ struct ConsolidationPlanner: ~Copyable {
         _ engine: consuming SchedulerEngine, limits: ConsolidationLimits, prices: [String: Double],
         facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription
     ) {
-        var facts: PlanFacts = facts
-        facts.isDrain = !limits.drainedNodes.isEmpty
         if limits.options.assumesRemedies { engine.dropSpreadOverNodes() }
         let nodes: [NodeTable.NodeInfo?] = engine.table.nodes
         wasInUse = nodes.map { $0?.pods.contains { $0.description.keepsNodeInUse } ?? false }
@@ -213,7 +211,7 @@ struct ConsolidationPlanner: ~Copyable {
     }
 
     private func exceededLimit(by evictions: Int) -> KeptNode.Cause? {
-        let text = "freeing the node takes \(evictions.counting("eviction"))"
+        let text = "freeing the node takes \(evictions.counting("move"))"
         if evictions > limits.evictionsPerNodeMax {
             return .init(.evictionLimit, "\(text), and the limit for a node is \(limits.evictionsPerNodeMax)")
         }

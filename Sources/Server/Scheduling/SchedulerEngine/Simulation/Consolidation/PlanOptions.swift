@@ -50,7 +50,6 @@ struct PlanFacts {
     let namespaces: [String: Labels]
     let usage: ClusterUsage
     let nowSeconds: Int64
-    var isDrain = false
 
     init(_ cluster: ClusterContents) {
         owners = cluster.owners
@@ -62,7 +61,7 @@ struct PlanFacts {
     func owner(of pod: PodDescription) -> OwnerDescription? { pod.owner.flatMap { owners[$0] } }
 
     func surgeObstacle(to pod: PodDescription) -> String? {
-        pod.surgeObstacle(owner(of: pod), isDrain: isDrain, nowSeconds: nowSeconds)
+        pod.surgeObstacle(owner(of: pod))
     }
 
     /// Whether the pod's replacement starts before the pod is removed.

@@ -34,6 +34,11 @@ extension ConsolidationPlanner {
             let message = "an expendable pod stays on a freed node, and ends when the node is removed"
             found.insert(PlanRisk(.downtime, workload: pod.workloadTitle, message))
         }
+        for node in engine.table.nodes.indices
+        where limits.drainedNodes.isEmpty && !isMeasured(node) && acceptsMoves(node) {
+            let message: String = "its usage is not checked, because it has no valid metrics, so it gets no pods"
+            found.insert(PlanRisk(.unknownUsage, workload: "Node \(engine.nodeName(at: node) ?? "")", message))
+        }
         return PlanRisk.Reason.allCases.flatMap { reason in
             found.filter { $0.reason == reason }.sorted { ($0.workload, $0.message) < ($1.workload, $1.message) }
         }

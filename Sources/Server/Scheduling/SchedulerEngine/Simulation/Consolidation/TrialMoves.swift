@@ -18,6 +18,7 @@ struct TrialMoves {
     /// By node: the CPU and memory that its pods use beyond their requests.
     private(set) var excess: [SIMD2<Double>]
     let estimates: UsageEstimates
+    let startUp: StartUpLoad
     /// By node: what it really uses, without terminating pods. Zero if nothing is measured.
     private(set) var used: [UsedAmounts]
 
@@ -28,11 +29,12 @@ struct TrialMoves {
         workloads = Workload.all(in: engine)
         excess = Array(repeating: .zero, count: engine.table.slotCount)
         estimates = UsageEstimates(facts.usage, engine.table)
+        startUp = StartUpLoad(engine.table, facts, estimates)
         used = excess
         guard !facts.usage.isEmpty else { return }
         for case (let node, let info?) in engine.table.nodes.enumerated() {
             used[node] = estimates.overhead(of: info.description)
-            for pod in info.pods { countUsage(of: pod, on: node, 1) }
+            for pod in info.pods { countUsage(of: pod, on: node, info.description, 1) }
         }
     }
 
@@ -51,12 +53,13 @@ struct TrialMoves {
     private mutating func count(_ pod: PodEntry, _ sign: Int, _ table: borrowing NodeTable) {
         guard case .placed(let node) = pod.state else { return }
         for workload in workloads(of: pod) { workload.add(sign, on: node, table) }
-        if !facts.usage.isEmpty { countUsage(of: pod, on: node, Double(sign)) }
+        guard !facts.usage.isEmpty, let description = table.nodes[node]?.description else { return }
+        countUsage(of: pod, on: node, description, Double(sign))
     }
 
-    private mutating func countUsage(of pod: PodEntry, on node: Int, _ sign: Double) {
+    private mutating func countUsage(of pod: PodEntry, on node: Int, _ description: NodeDescription, _ sign: Double) {
         excess[node] += sign * (size(of: pod) - pod.description.requests.exact.cpuAndMemory)
-        if !pod.description.isBeingDeleted { used[node] += sign * estimates.used(by: pod) }
+        if !pod.description.isBeingDeleted { used[node] += sign * estimates.used(by: pod, on: description) }
     }
 
     /// Takes a pod from its node, and turns it into its replacement. It is in no queue afterwards.
