@@ -29,6 +29,8 @@ STRATEGIES = {
     "no-surge": {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}},
     "recreate": {"type": "Recreate"},
 }
+ATTACHMENTS = "/apis/storage.k8s.io/v1/volumeattachments"
+HOSTNAME = "kubernetes.io/hostname"
 MOVER = "scheduling.martlet.dev/mover"
 READY = "simulated.martlet.dev/ready"
 SIDECAR = "proxy"
@@ -219,7 +221,8 @@ class Watch:
 
 def endpoints_in(slices: list[Object], service: str) -> set[str]:
     own = [one for one in slices if one["metadata"]["labels"]["kubernetes.io/service-name"] == service]
-    return {end["targetRef"]["name"] for one in own for end in one.get("endpoints") or [] if end["conditions"]["ready"]}
+    ready = [end for one in own for end in one.get("endpoints") or [] if end["conditions"]["ready"]]
+    return {end["targetRef"]["name"] if "targetRef" in end else end["hostname"] for end in ready}
 
 
 class Copy:
@@ -239,6 +242,8 @@ class Copy:
         #: When the webhook begins to allow the evictions of each workload.
         self.busy_until: dict[str, float] = {}
         self.custom_uids: dict[str, str] = {}
+        #: The pods that an operator is going to delete.
+        self.denied: set[str] = set()
 
     def node(self, number: int) -> str:
         return f"{self.namespace}-node-{number}"
@@ -283,7 +288,8 @@ class Copy:
         self.cordon(True)
         eventually(lambda: self.list_of("serviceaccounts"))
         for name, selector in self.story.services.items():
-            self.create("services", name, {"selector": selector, "ports": [{"port": 80}]})
+            is_written = "role" in selector and self.story.workload(selector["app"]).writes_endpoint
+            self.create("services", name, {"selector": None if is_written else selector, "ports": [{"port": 80}]})
         for workload in self.story.workloads:
             self.add_workload(workload)
         self.add_other_pods()
@@ -292,7 +298,7 @@ class Copy:
         self.cordon(False)
         self.await_nodes()
         self.add_limits()
-        eventually(lambda: self.is_at_rest(quiet_seconds=1))
+        eventually(lambda: self.write_endpoints() or self.is_at_rest(quiet_seconds=1))
         self.is_built = True
 
     def launch_nodes(self, prefix: str, count: int) -> None:
@@ -325,18 +331,31 @@ class Copy:
             spec["volumes"] = [{"name": "scratch", "emptyDir": {}}]
         if workload.has_other_scheduler:
             spec["schedulerName"] = "other"
-        if workload.has_anti_affinity:
-            term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": workload.name}}}
-            spec["affinity"] = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+        if workload.has_anti_affinity or workload.tie == "affinity":
+            term = {"topologyKey": HOSTNAME, "labelSelector": {"matchLabels": {"app": workload.name}}}
+            rule = "podAffinity" if workload.tie else "podAntiAffinity"
+            spec["affinity"] = {rule: {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+        if workload.tie == "hostname":
+            spec["nodeSelector"][HOSTNAME] = self.node(workload.nodes[0])
+        if workload.tie == "disk":
+            spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+            # The scheduler would spread the replacements, of which only one could attach the disk.
+            nodes = {"key": HOSTNAME, "operator": "In", "values": [self.node(1), self.node(2)]}
+            terms = {"nodeSelectorTerms": [{"matchExpressions": [nodes]}]}
+            spec["affinity"] = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}
+        if workload.has_lowest_deletion_cost:
+            annotations["controller.kubernetes.io/pod-deletion-cost"] = str(-(2**31))
         return {"metadata": {"labels": labels, "annotations": annotations}, "spec": spec}
 
     def add_workload(self, workload: Workload) -> None:
         name = workload.name
         template = self.template(workload)
         spec = {"replicas": workload.replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
+        if workload.tie == "disk":
+            self.add_disk()
         if workload.kind == DEPLOYMENT:
             # Martlet waits this long for a surge. The short deadline is only for surges that may fail anyway.
-            deadline = 15 if self.story.may_lack_extra_pod(workload) else 600
+            deadline = 15 if self.story.may_lack_extra_pod(workload) and not self.story.timeout_seconds else 600
             spec |= {"strategy": STRATEGIES[workload.strategy], "progressDeadlineSeconds": deadline}
             self.create("deployments", name, spec)
         elif workload.kind == STATEFUL_SET:
@@ -351,6 +370,19 @@ class Copy:
             cache = {"apiVersion": GROUPS["caches"], "kind": CUSTOM, "metadata": {"name": name}}
             self.custom_uids[name] = self.cluster.must("POST", self.path("caches"), cache)["metadata"]["uid"]
             self.operate(workload)
+
+    def add_disk(self) -> None:
+        """Kubernetes attaches it to one node at a time, and simulated pods wait for that."""
+        annotations = {"volumes.kubernetes.io/controller-managed-attach-detach": "true"}
+        for node in map(name_of, self.nodes()):
+            self.cluster.must("PATCH", f"/api/v1/nodes/{node}", {"metadata": {"annotations": annotations}})
+        size = {"storage": "1Gi"}
+        common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+        spec = common | {"capacity": size, "csi": {"driver": "disk.example.com", "volumeHandle": self.namespace}}
+        self.cluster.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": self.namespace}, "spec": spec})
+        claim = common | {"volumeName": self.namespace, "resources": {"requests": size}}
+        self.create("persistentvolumeclaims", "data", claim)
+        eventually(lambda: self.list_of("persistentvolumeclaims")[0]["status"]["phase"] == "Bound")
 
     def add_other_pods(self) -> None:
         """A DaemonSet's, and those that fill the nodes. They have no label `app`."""
@@ -379,7 +411,7 @@ class Copy:
             eventually(lambda needed=needed: len(self.pods_of(workload)) >= needed)
             names.append(min(set(map(name_of, self.pods_of(workload))) - set(names)))
             self.bind(names[-1], number)
-        eventually(lambda: len(self.serving({"app": workload.name})) == workload.replicas)
+        eventually(lambda: self.attach(workload) or len(self.serving({"app": workload.name})) == workload.replicas)
         if workload.primary is not None:
             self.patch_pod(names[workload.primary], labels=PRIMARY)
             eventually(lambda: self.serving({"app": workload.name, **PRIMARY}))
@@ -450,6 +482,14 @@ class Copy:
 
     def admit_eviction(self, request: Object) -> Object:
         """A workload is busy until some seconds after the drain has first asked."""
+        for workload in self.story.workloads:
+            if workload.denial and request["name"].startswith(workload.name):
+                if not request.get("dryRun"):
+                    self.denied.add(request["name"])
+                if request["name"] in map(name_of, self.remaining()):
+                    return {"allowed": False, "status": {"code": workload.denial, "message": "the operator moves it"}}
+                # kubectl repeats its request by name, and must not get the replacement.
+                return {"allowed": False, "status": {"code": 404, "reason": "NotFound", "message": "it has moved"}}
         busy = [one for one in self.story.workloads if one.busy_seconds and request["name"].startswith(one.name)]
         if not busy:
             return {}
@@ -460,7 +500,14 @@ class Copy:
 
     def run_mocks(self) -> None:
         """Takes one step of the operators and the node autoscaler."""
+        self.write_endpoints()
+        for pod in self.remaining():
+            if name_of(pod) in self.denied and not is_terminating(pod):
+                options = {"preconditions": {"uid": pod["metadata"]["uid"]}}
+                status, response = self.cluster.request("DELETE", f"{self.path('pods')}/{name_of(pod)}", options)
+                assert status in (200, 404, 409), response
         for workload in self.story.workloads:
+            self.attach(workload)
             if workload.kind == CUSTOM:
                 self.operate(workload)
             if workload.has_failover:
@@ -468,6 +515,29 @@ class Copy:
         if self.story.has_node_autoscaler and not self.has_new_nodes and any(map(is_unschedulable, self.pods.objects)):
             self.has_new_nodes = True
             self.launch_nodes("new", len(self.drained))
+
+    def attach(self, workload: Workload) -> None:
+        for one in self.cluster.get(ATTACHMENTS)["items"] if workload.tie == "disk" else []:
+            if not one["status"]["attached"]:
+                path = f"{ATTACHMENTS}/{name_of(one)}/status"
+                status, response = self.cluster.request("PATCH", path, {"status": {"attached": True}})
+                assert status in (200, 404), response
+
+    def write_endpoints(self) -> None:
+        for workload in (one for one in self.story.workloads if one.writes_endpoint):
+            service = f"{workload.name}-primary"
+            pods = [pod for pod in self.pods_of(workload) if matches(PRIMARY, pod) and is_serving(pod)]
+            if endpoints_in(self.slices.objects, service) == set(map(name_of, pods)):
+                continue
+            endpoints = [
+                {"addresses": [pod["status"]["podIP"]], "hostname": name_of(pod), "conditions": {"ready": True}}
+                | ({"targetRef": {"kind": "Pod", "name": name_of(pod)}} if workload.writes_endpoint == "name" else {})
+                for pod in pods
+            ]
+            metadata = {"name": service, "labels": {"kubernetes.io/service-name": service}}
+            body = {"metadata": metadata, "addressType": "IPv4", "endpoints": endpoints}
+            if self.cluster.request("POST", self.path("endpointslices"), body)[0] != 201:
+                self.cluster.must("PATCH", f"{self.path('endpointslices')}/{service}", body)
 
     def operate(self, workload: Workload) -> None:
         owner = {"apiVersion": GROUPS["caches"], "kind": CUSTOM, "name": workload.name, "controller": True}
@@ -488,6 +558,20 @@ class Copy:
             self.patch_pod(min(candidates), labels=PRIMARY)
 
     # Observing
+
+    def nodes_of_bystanders(self, name: str) -> set[str]:
+        """Where somebody else's pods land now, if they prefer to spread. They are deleted again."""
+        labels = {"bystander": name}
+        spread = {"maxSkew": 1, "topologyKey": HOSTNAME, "whenUnsatisfiable": "ScheduleAnyway"}
+        spec = self.pod_spec(0) | {"topologySpreadConstraints": [spread | {"labelSelector": {"matchLabels": labels}}]}
+        path = f"{self.path('pods')}?labelSelector=bystander"
+        for number in range(2 * self.story.node_count):
+            pod = {"metadata": {"name": f"{name}-{number}", "labels": labels}, "spec": spec}
+            self.cluster.must("POST", self.path("pods"), pod)
+        eventually(lambda: all("nodeName" in pod["spec"] for pod in self.cluster.get(path)["items"]))
+        nodes = {pod["spec"]["nodeName"] for pod in self.cluster.get(path)["items"]}
+        self.cluster.must("DELETE", f"{path}&gracePeriodSeconds=0")
+        return nodes
 
     def begin(self) -> None:
         self.start = time.monotonic()

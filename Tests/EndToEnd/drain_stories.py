@@ -51,6 +51,13 @@ class Workload:
     busy_seconds: int = 0
     #: A label that it shares with another workload.
     tier: str | None = None
+    #: The primary's Service has no selector. The primary writes its endpoint, with its name or only its address.
+    writes_endpoint: Literal["name", "address"] | None = None
+    #: Its pods share a ReadWriteOnce disk, or require each other's node, or select their node by its hostname.
+    tie: Literal["disk", "affinity", "hostname"] | None = None
+    #: A webhook denies each eviction with this status, and a real request makes an operator delete the pod.
+    denial: int | None = None
+    has_lowest_deletion_cost: bool = False
 
     @property
     def replicas(self) -> int:
@@ -58,7 +65,7 @@ class Workload:
 
     @property
     def can_surge(self) -> bool:
-        return self.kind == DEPLOYMENT and self.strategy == "surge"
+        return self.kind == DEPLOYMENT and self.strategy == "surge" and self.tie not in ("disk", "affinity")
 
     @property
     def majority(self) -> int:
@@ -81,6 +88,8 @@ class Story:
     quota: int | None = None
     forbids_node_name: bool = False
     has_daemon_set: bool = False
+    #: For both drains. None is more than they need.
+    timeout_seconds: int | None = None
 
     def workload(self, name: str) -> Workload:
         return next(one for one in self.workloads if one.name == name)
@@ -93,7 +102,7 @@ class Story:
 
     def may_lack_node(self, workload: Workload) -> bool:
         is_confined = workload.has_anti_affinity and self.node_count - len(self.drained) < workload.replicas
-        return not self.has_node_autoscaler and (self.room is not None or is_confined)
+        return workload.tie == "hostname" or not self.has_node_autoscaler and (self.room is not None or is_confined)
 
     def may_lack_extra_pod(self, workload: Workload) -> bool:
         """Whether a replacement may be unable to start while the old pod runs."""
@@ -134,6 +143,54 @@ def generate(seed: int) -> Story:
         for workload in dice.sample(serving, 2):
             workload.tier = "shared"
         story.services["shared"] = {"tier": "shared"}
+    return story
+
+
+def generate_with_timeout(seed: int) -> Story:
+    """Workloads that make a drain wait, or that cannot leave one pod at a time."""
+    dice = Dice(seed)
+    story = Story(seed, node_count=3, drained=[1], workloads=[], services={}, timeout_seconds=dice.choice([60, 90]))
+    many = dice.randint(4, 6)
+    choices = [
+        Workload("apart", DEPLOYMENT, [1, 2, 3], 1, has_anti_affinity=True, budget={"maxUnavailable": 1}),
+        Workload("many", DEPLOYMENT, [1] * many + [2, 3] * 2, 2, budget={"maxUnavailable": many}),
+        Workload("slow", STATEFUL_SET, [1, 1, 1, 2, 3], dice.randint(1, 3)),
+        Workload("disk", DEPLOYMENT, [1, 1], 1, tie="disk"),
+        Workload("close", DEPLOYMENT, [1] * dice.randint(2, 3), 1, tie="affinity"),
+        Workload("pinned", DEPLOYMENT, [1], 1, tie="hostname"),
+        Workload("broker", STATEFUL_SET, [1, 2, 3][: dice.choice([1, 3])], 1, denial=dice.choice([400, 429, 500])),
+        Workload("cheap", DEPLOYMENT, [1, 2, 2], 1, has_lowest_deletion_cost=True),
+        database([1, 2, 3], dice),
+    ]
+    return with_workloads(story, [one for one in choices if dice.chance(75)])
+
+
+def generate_for_rebalancing(seed: int) -> Story:
+    """Nodes 1 and 4 share a zone. The primary's node is the cheapest to free."""
+    dice = Dice(seed)
+    story = Story(seed, node_count=6, drained=[], workloads=[], services={})
+    workloads = [
+        database([1, 4, dice.choice([2, 4])], dice),
+        Workload("queue", STATEFUL_SET, [2, 5], 1),
+        Workload("web", DEPLOYMENT, [3, 3, dice.choice([3, 6])], 1, has_pod_autoscaler=dice.chance(50)),
+    ]
+    for letter in "abc":
+        nodes = dice.sample(range(2, 6), 2)
+        workloads.append(Workload(f"app-{letter}", DEPLOYMENT, nodes, 1, strategy=dice.choice(["surge", "no-surge"])))
+    return with_workloads(story, workloads)
+
+
+def database(nodes: list[int], dice: Dice) -> Workload:
+    endpoint = dice.choice(["name", "address"])
+    return Workload("db", STATEFUL_SET, nodes, 1, primary=0, has_failover=True, writes_endpoint=endpoint)
+
+
+def with_workloads(story: Story, workloads: list[Workload]) -> Story:
+    story.workloads = workloads
+    for workload in workloads:
+        story.services[workload.name] = {"app": workload.name}
+        if workload.primary is not None:
+            story.services[f"{workload.name}-primary"] = {"app": workload.name, **PRIMARY}
     return story
 
 

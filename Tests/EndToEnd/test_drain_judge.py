@@ -1,4 +1,4 @@
-"""`martlet drain` is never worse than `kubectl drain`, and its plan is true.
+"""`martlet drain` is never worse than `kubectl drain`, and its plan is true. So is that of `martlet rebalance`.
 
 Each seed generates a cluster. kubectl drains one copy of it, and Martlet another, on Kubernetes' own components.
 
@@ -13,12 +13,22 @@ import os
 import pathlib
 import signal
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 
 import pytest
 
 from drain_site import USER_ID, Copy, Site, app_of, has_sidecar, is_moving, is_serving, matches, name_of
-from drain_stories import JOB, MEMBER, STATEFUL_SET, Workload, generate
+from drain_stories import (
+    JOB,
+    MEMBER,
+    STATEFUL_SET,
+    Story,
+    Workload,
+    generate,
+    generate_for_rebalancing,
+    generate_with_timeout,
+)
 from kubectl import kubectl_program
 from moving import Object
 from plane import BIN
@@ -30,6 +40,8 @@ pytestmark = needs_kubernetes
 
 #: Together they have nearly all ingredients, and little waiting. A change of the generator needs a new choice.
 SEEDS = [70, 83, 226, 321]
+SEED_WITH_TIMEOUT = 20
+SEED_FOR_REBALANCING = 1
 FLAGS = ["--ignore-daemonsets", "--delete-emptydir-data", "--force"]
 #: Only a failing test waits this long.
 TIMEOUT_SECONDS = 2 * PATIENCE_SECONDS
@@ -48,11 +60,12 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 class Trial:
     """Drains two copies of a story, and compares them."""
 
-    def __init__(self, site: Site, seed: int, folder: pathlib.Path) -> None:
-        self.story = generate(seed)
+    def __init__(self, site: Site, story: Story, folder: pathlib.Path) -> None:
+        self.story = story
+        self.timeout = f"--timeout={story.timeout_seconds or TIMEOUT_SECONDS}s"
         self.folder = folder
-        self.theirs = Copy(site, self.story, f"kubectl-{seed}")
-        self.ours = Copy(site, self.story, f"martlet-{seed}")
+        self.theirs = Copy(site, self.story, f"kubectl-{story.seed}-{story.timeout_seconds or 0}")
+        self.ours = Copy(site, self.story, f"martlet-{story.seed}-{story.timeout_seconds or 0}")
         self.plan: Object = {}
         self.result: Object = {}
 
@@ -84,22 +97,24 @@ class Trial:
                 pods = [pod for pod in copy.remaining() if pod["spec"]["nodeName"] == node]
                 return bool(pods) and copy.is_at_rest(RETRY_SECONDS) and all(map(copy.is_blocked, pods))
 
-            words = [kubectl_program(), "drain", node, f"--timeout={TIMEOUT_SECONDS}s"]
+            words = [kubectl_program(), "drain", node, self.timeout]
             status = self.run(copy, "kubectl", [*words, "--cache-dir", os.environ["KUBECACHEDIR"]], is_stuck)
-            assert status in (0, -signal.SIGTERM), "kubectl has failed"
+            assert status in (0, -signal.SIGTERM) or self.story.timeout_seconds, "kubectl has failed"
+        self.kubectl_seconds = time.monotonic() - copy.start
         copy.await_rest(quiet_seconds=1)
 
     def drain_with_martlet(self) -> None:
         copy = self.ours
         copy.build()
-        words = [BIN / "martlet", "drain", *copy.drained, "--json", "--probation=1s"]
+        words = [BIN / "martlet", "drain", *copy.drained, "--json"]
+        words += [] if self.story.timeout_seconds else ["--probation=1s"]
         self.specs = self.workload_specs()
         before = self.fingerprint()
         self.run(copy, "plan", [*words, "--dry-run"])
         self.dry_run_is_harmless = self.fingerprint() == before
         self.plan = json.loads(self.read("plan.out"))
         copy.begin()
-        self.status = self.run(copy, "martlet", [*words, "--yes", f"--timeout={TIMEOUT_SECONDS}s"], self.is_stuck)
+        self.status = self.run(copy, "martlet", [*words, "--yes", self.timeout], self.is_stuck)
         self.left_at_exit = list(filter(copy.must_leave, copy.list_of("pods")))
         self.result = json.loads(self.read("martlet.out"))
         copy.await_rest(quiet_seconds=2)
@@ -174,6 +189,14 @@ class Trial:
             yield f"the exit status is {self.status}, and these pods are left: {sorted(left)}"
         if (reported := {pod["name"] for pod in self.result["pods"] if not pod["hasLeft"]}) != left:
             yield f"the result says that {sorted(reported)} are left, instead of {sorted(left)}"
+        promised = {pod["name"] for pod in self.plan["pods"] if pod["by"] != "stay"}
+        for pod in self.left_at_exit:
+            if name_of(pod) in promised and self.workload_of(pod).tie and not self.was_machine_too_slow():
+                yield f"the plan removes {name_of(pod)}, which stays for a reason that its spec shows"
+
+    def was_machine_too_slow(self) -> bool:
+        """kubectl needs a few seconds for a story with a timeout. If it took far longer, that timeout says nothing."""
+        return bool(self.story.timeout_seconds) and self.kubectl_seconds > self.story.timeout_seconds / 3
 
     def faults_of_services(self) -> Iterator[str]:
         for name, selector in self.story.services.items():
@@ -226,7 +249,7 @@ class Trial:
             if not reason:
                 yield f"{name_of(pod)} stays without a reason"
             left_by_kubectl = self.count_left(self.theirs, workload)
-            if self.count_left(self.ours, workload) <= left_by_kubectl:
+            if self.count_left(self.ours, workload) <= left_by_kubectl or self.was_machine_too_slow():
                 continue
             # A race decides which workloads get the last room, and with that, which budgets recover.
             is_race = left_by_kubectl > 0 or self.story.room and not self.story.has_node_autoscaler
@@ -273,7 +296,15 @@ class Trial:
 
 @pytest.mark.parametrize("seed", seeds(SEEDS))
 def test_a_drain_is_no_worse_than_kubectl_and_its_plan_is_true(site: Site, seed: int, tmp_path: pathlib.Path) -> None:
-    trial = Trial(site, seed, tmp_path)
+    judge(Trial(site, generate(seed), tmp_path))
+
+
+@pytest.mark.parametrize("seed", seeds([SEED_WITH_TIMEOUT]))
+def test_a_drain_finishes_within_the_timeout_of_kubectl(site: Site, seed: int, tmp_path: pathlib.Path) -> None:
+    judge(Trial(site, generate_with_timeout(seed), tmp_path))
+
+
+def judge(trial: Trial) -> None:
     with trial.theirs.stack, trial.ours.stack:
         try:
             with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -285,3 +316,40 @@ def test_a_drain_is_no_worse_than_kubectl_and_its_plan_is_true(site: Site, seed:
             print("\n".join(trial.report()))
     if faults:
         pytest.fail("\n".join(faults), pytrace=False)
+
+
+@pytest.mark.parametrize("goal", ["pack", "balance"])
+@pytest.mark.parametrize("seed", seeds([SEED_FOR_REBALANCING]))
+def test_a_rebalancing_harms_nobody(site: Site, seed: int, goal: str, tmp_path: pathlib.Path) -> None:
+    story = generate_for_rebalancing(seed)
+    print(story)
+    copy = Copy(site, story, f"{goal}-{seed}")
+    words = [BIN / "martlet", "rebalance", "--yes", "--json", "--probation=2s", "--kubeconfig", site.kubeconfig]
+    words += [f"--node-selector=pool={copy.namespace}", "--balance" if goal == "balance" else "--allow=SoftRules"]
+    with copy.stack, open(tmp_path / "result", "w") as output:
+        copy.build()
+        usual = copy.nodes_of_bystanders("before")
+        copy.await_rest(quiet_seconds=1)
+        old = {pod["metadata"]["uid"] for pod in copy.pods.objects}
+        copy.begin()
+        process = copy.stack.enter_context(subprocess.Popen(words, stdout=output))
+        copy.stack.callback(process.kill)
+        copy.wait(lambda: process.poll() is not None or {pod["metadata"]["uid"] for pod in copy.pods.objects} != old)
+        # However slow the machine is, the bystanders arrive during the run.
+        process.send_signal(signal.SIGSTOP)
+        reached = copy.nodes_of_bystanders("during")
+        process.send_signal(signal.SIGCONT)
+        copy.wait(lambda: process.poll() is not None, seconds=TIMEOUT_SECONDS)
+        copy.await_rest(quiet_seconds=2)
+        result = json.loads((tmp_path / "result").read_text())
+        faults = [f"Service {name} lost its last endpoint" for name in story.services if copy.has_lost(name)]
+        avoided = usual - reached - set(result["plan"].get("freedNodes", []))
+        faults += [f"bystanders avoid {node}, which the run does not empty" for node in sorted(avoided)]
+        faults += [f"{name_of(node)} keeps a taint" for node in copy.nodes() if node["spec"].get("taints")]
+        faults += [f"{name_of(pod)} is left in the middle of a move" for pod in copy.pods.objects if is_moving(pod)]
+        faults += [
+            f"{one.name} lacked a pod, although it can surge"
+            for one in story.workloads if one.can_surge and copy.fewest_ready(one) < one.replicas
+        ]
+    assert not faults, "\n".join(faults)
+    assert any(pod["hasLeft"] for pod in result["pods"]) or seed != SEED_FOR_REBALANCING, "nothing has moved"
