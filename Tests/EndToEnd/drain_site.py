@@ -115,7 +115,9 @@ class Site:
             "profiles": [{"schedulerName": "default-scheduler"}, {"schedulerName": "other"}],
         }))
         (folder / "scheduler.json").chmod(0o644)
-        self.cluster.use(SCHEDULER, "kubernetes", f"--config={folder}/scheduler.json")
+        # No event makes it retry a pod whose affinity was to a deleted pod, and the default is five minutes.
+        retry = "--pod-max-in-unschedulable-pods-duration=5s"
+        self.cluster.use(SCHEDULER, "kubernetes", f"--config={folder}/scheduler.json", retry)
         self.add_custom_resource()
         self.add_policy()
         self.add_webhooks(folder, stack)

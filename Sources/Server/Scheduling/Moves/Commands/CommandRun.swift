@@ -119,7 +119,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         let running: [RunningMove] = rebalancer.progress.running
         if let stoppedAt { return !running.contains(where: \.move.surges) || now - stoppedAt > Self.stopMax }
         guard rebalancer.progress.failures.pause == nil else { return false }
-        for entry in running {
+        for entry in running where rebalancer.progress.unplaced.departures[entry.move.uid] == nil {
             let move: PodMove = entry.move
             let start: String =
                 move.hasTarget ? "starting a replacement on \(move.to)" : "its ReplicaSet starts a replacement"

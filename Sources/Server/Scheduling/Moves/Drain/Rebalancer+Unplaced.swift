@@ -52,7 +52,8 @@ extension Rebalancer {
         var message: String = "to avoid downtime, it waits until \(pod.workload ?? "its workload") is fully ready"
         if case .needed(let reason) = way {
             message = reason
-            if !isAwaited { isAwaited = await awaitsReplacement(beside: pod) }
+            let isHopeless: Bool = !progress.unplaced.getsReplacements(pod.owner) && pod.servingElsewhere == 0
+            if !isAwaited, !isHopeless { isAwaited = await awaitsReplacement(beside: pod) }
         } else if !isAwaited {
             return way
         }
