@@ -139,9 +139,12 @@ struct QuotaWaitQueueTests {
         refuse("job", cpu: 1, created: 1)
         #expect(limit(of: "job", free: 1) == nil)
         refuse("web", cpu: 2, created: 2)
-        #expect(limit(of: "job", free: 1) == 1)
+        #expect(limit(of: "job", free: 1) == nil)
         #expect(limit(of: "job", free: 2) == 0)
-        #expect(call(free: 2) == ["web"])
+        #expect(limit(of: "job", free: 4) == 0)
+        #expect(call(free: 4) == ["web"])
+        _ = queue.leave("web")
+        #expect(call(free: 2) == ["job"])
     }
 
     @Test("leaves each workload its own room if another has lost its part")

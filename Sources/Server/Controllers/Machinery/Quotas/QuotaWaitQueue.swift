@@ -18,8 +18,6 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
     var reservations: QuotaReservations = QuotaReservations()
     /// The reservations reflect the pods up to this revision. It is unknown whose room a newer quota shows.
     var podsRevision: ResourceVersion = ResourceVersion(0)
-    /// Until then, a LimitRange may have changed the needs, so Jobs find out theirs although others are ahead.
-    var doubtsNeedsUntil: Duration = .zero
     private(set) var podsLagSince: Duration?
     private(set) var waiters: [Owner: Waiter] = [:]
     /// Their room is kept until they leave or are refused. Each has the revision of the quota that it seemed to fit.
@@ -52,7 +50,9 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
         }
         var free: QuotaRoom = room
         let fitting = waiters.filter { room.fits($0.value.need) }.sorted { order($0.value) < order($1.value) }
-        let owners: [Owner] = fitting.compactMap { owner, waiter in
+        // Jobs wait until the others have taken all that they need.
+        let orderMax: Int = fitting.allSatisfy(\.value.workload.isJob) ? 2 : 1
+        let owners: [Owner] = fitting.prefix { order($0.value).0 <= orderMax }.compactMap { owner, waiter in
             free.fits(waiter.need) && reservations.part(of: free, for: waiter, now: now).fits(waiter.need)
                 && free.take(waiter.need) ? owner : nil
         }
@@ -63,12 +63,13 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
 
     /// Returns the room that an owner may use when something else has woken it; nil if only the quota limits it.
     func limit(for waiter: Waiter, now: Duration, room: () -> QuotaRoom) -> QuotaRoom? {
-        let isLast: Bool = waiter.workload.isJob && !isReplacing(waiter) && now >= doubtsNeedsUntil
+        let isLast: Bool = waiter.workload.isJob && !isReplacing(waiter)
         let ahead: [Waiter] = isLast ? waiters.values.filter { !$0.workload.isJob } : []
         guard !ahead.isEmpty || !reservations.isEmpty else { return nil }
         let all: QuotaRoom = room()
-        let own = ahead.reduce(into: reservations.part(of: all, for: waiter, now: now)) { _ = $0.take($1.need) }
-        return ahead.isEmpty && waiter.need.amounts.keys.allSatisfy { own.amounts[$0] == all.amounts[$0] } ? nil : own
+        var own: QuotaRoom = reservations.part(of: all, for: waiter, now: now)
+        if ahead.contains(where: { all.fits($0.need) }) { own.amounts = own.amounts.mapValues { _ in .zero } }
+        return waiter.need.amounts.keys.allSatisfy { own.amounts[$0] == all.amounts[$0] } ? nil : own
     }
 
     private func isReplacing(_ waiter: Waiter) -> Bool { reservations.has(waiter.workload) }

@@ -72,9 +72,8 @@ final class QuotaWaitQueues: Sendable {
         let pods: Informer = informers.informer(CoreV1.Pod.messageType)
         pods.onChange { [weak self, unowned pods] in self?.note($0, in: pods) }
         quotas.onChange { [weak self] in self?.change($0.key.namespace) { _ in true } }
-        informers.informer(CoreV1.LimitRange.messageType).onChange { [weak self, time] range in
+        informers.informer(CoreV1.LimitRange.messageType).onChange { [weak self] range in
             // It can change what each owner needs. The delay lets the admission of every member see it.
-            self?.queues.withLock { $0[range.key.namespace]?.doubtsNeedsUntil = time.uptime + .seconds(5) }
             let queue: Queue? = self?.queues.withLock { $0[range.key.namespace] }
             for owner in (queue?.waiters ?? [:]).keys { owner.workers.add(owner.key, after: .seconds(1)) }
         }
