@@ -21,7 +21,6 @@ import pytest
 from drain_site import USER_ID, Copy, Site, app_of, has_sidecar, is_moving, is_serving, matches, name_of
 from drain_stories import (
     JOB,
-    MEMBER,
     STATEFUL_SET,
     Story,
     Workload,
@@ -164,7 +163,7 @@ class Trial:
         if is_needed and may_stay_incomplete(workload) and not self.is_listed(workload.kind, workload.name):
             found.add("downtime")
         for name, selector in self.story.services.items():
-            is_last = MEMBER not in selector and self.ours.serving(selector) == {name_of(pod)}
+            is_last = self.ours.serving(selector) == {name_of(pod)}
             has_cause = any(map(may_stay_incomplete, self.story.behind(name)))
             if is_last and has_cause and not self.is_listed("Service", name):
                 found.add("downtime")
@@ -199,8 +198,8 @@ class Trial:
         return bool(self.story.timeout_seconds) and self.kubectl_seconds > self.story.timeout_seconds / 3
 
     def faults_of_services(self) -> Iterator[str]:
-        for name, selector in self.story.services.items():
-            if MEMBER in selector or not self.ours.has_lost(name):
+        for name in self.story.services:
+            if not self.ours.has_lost(name):
                 continue
             if not self.is_listed("Service", name):
                 yield f"Service {name} lost its last endpoint, and the plan does not list it"

@@ -12,9 +12,6 @@ struct Outages {
 
     private typealias Group = (title: String, selector: LabelSelector)
 
-    /// A Service that selects a member of a StatefulSet by name is down whenever that member restarts.
-    private static let memberLabels: [String] = ["statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"]
-
     private var known: [Key: [Group]] = [:]
     private var podsByAddress: [String: [PodEntry]]?
     private var hasServiceWithoutSelector: Bool?
@@ -76,7 +73,7 @@ struct Outages {
             func selects(_ labels: Labels?) -> Bool {
                 !selector.isEmpty && labels.map(LabelSelector(matching: selector).accepts) == true
             }
-            if selects(replacement) || Self.memberLabels.contains(where: { selector[$0] != nil }) { continue }
+            if selects(replacement) { continue }
             if !selector.isEmpty, !engine.isServing(leaving) { continue }
             for target in endpoints.targets(of: service) {
                 guard let pods = pods(at: target, engine) else { continue services }
@@ -132,7 +129,6 @@ struct Outages {
         for (name, selector) in budgets where selector.accepts(pod.labels) {
             groups.append(("PodDisruptionBudget \(namespace)/\(name)", selector))
         }
-        groups.removeAll { $0.selector.requirements.contains { Self.memberLabels.contains($0.key) } }
         groups.sort { $1.title < $0.title }
         known[key] = groups
         return groups
