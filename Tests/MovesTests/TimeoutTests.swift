@@ -71,6 +71,7 @@ struct TimeoutTests {
     func deadline(timeout: Int, grace: Int, rounds: Int, probation: Int, evictsAfter: Int) {
         let deadline = PodDeadline(timeout: .seconds(timeout), graceSeconds: grace, rounds: rounds)
         #expect(deadline.probation(.seconds(30), after: .zero).components.seconds == Int64(probation))
+        #expect(deadline.probation(.seconds(99), after: .seconds(timeout)) == .seconds(timeout) / 10 / rounds)
         #expect(deadline.evictsAfter == .seconds(evictsAfter))
     }
 }

@@ -9,6 +9,8 @@ struct PodDeadline: Equatable, Sendable {
     let evictsAfter: Duration
     /// Together, the probations of a workload take at most half of the time that is not reserved.
     private let probationMax: Duration
+    /// A replacement that is late still gets this, since the old pod may be the last one that serves.
+    private let probationMin: Duration
     private let probationEnd: Duration
 
     /// - Parameter rounds: How many moves of its workload follow each other.
@@ -19,10 +21,11 @@ struct PodDeadline: Equatable, Sendable {
         let least: Duration = timeout / 10
         probationEnd = max(least, timeout - ending)
         evictsAfter = min(timeout / 2, probationEnd)
+        probationMin = least / count
         probationMax = max(least, (timeout - ending * count) / 2) / count
     }
 
     func probation(_ wanted: Duration, after elapsed: Duration) -> Duration {
-        elapsed < probationEnd ? min(wanted, probationMax) : .zero
+        min(wanted, elapsed < probationEnd ? probationMax : probationMin)
     }
 }
