@@ -38,13 +38,14 @@ VOLUME = f"/var/lib/martlet-volumes/pvc-{UID}"
 WORK = f"""
 mounted=/var/lib/kubelet/pods/{UID}/volumes/kubernetes.io~local-volume/data
 mkdir -p $mounted /var/log/pods/shop_db_{UID} /var/log/containers /var/lib/martlet/log
-mkdir -p /var/lib/martlet-node/containerd/io.containerd.content.v1.content
+mkdir -p /var/lib/kubelet/checkpoints /var/lib/martlet-node/containerd/io.containerd.content.v1.content
 touch /var/lib/kubelet/config.yaml /var/lib/kubelet/cpu_manager_state /var/lib/martlet/log/segment
 ln -s /var/log/pods/shop_db_{UID}/0.log /var/log/containers/db.log
 ln -s /srv/nas $mounted/../link
 mount --rbind {VOLUME} $mounted
 echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet
 for program in iptables ip6tables; do $program -t nat -N KUBE-SERVICES; $program -t nat -I OUTPUT -j KUBE-SERVICES; done
+iptables -t nat -N KUBE-SVC-NPX46M4PTMTKRN6Y
 printf '%s\\n' 'one 203.0.113.7 10.244.0.0/24' 'two 203.0.113.8 10.244.1.0/24' >/var/lib/martlet-node/changes/nodes
 """
 HOSTS = [b"203.0.113.9 nas", b"# caf\xe9", b"", b"::1\tip6-localhost\r", b"#192.0.2.1 martlet.internal # martlet setup"]
@@ -75,6 +76,8 @@ DENIALS = [
     "iptables -A FORWARD -d $host -p tcp -m comment --comment 'no -j pods' -j REJECT --reject-with host-prohib",
     "iptables -A own -d $host -j DROP",
     "nft add rule inet own forward ip daddr $host drop",
+    "iptables -A lan -d $host -j DROP",
+    "iptables -A lan -d $host -p tcp -m pkttype --pkt-type unicast -j DROP",
 ]
 DEFAULTS = [":", "iptables -P FORWARD DROP", "iptables -A FORWARD -j DROP", "iptables -A own -j DROP"]
 #: iptables-save prints only a comment, fails halfway, or omits the match.
@@ -117,7 +120,9 @@ def make_untidy(machine: UsedMachine, chance: random.Random) -> list[str]:
             script += chance.choice([[], [f"mount --mkdir --bind /srv/nas {path}/nas"]])
     script += ["mkdir -p /var/lib/martlet/", *(habit for habit in HABITS if chance.random() < 0.4)]
     script += [
-        "iptables -N own; nft 'add table inet own; add chain inet own forward {type filter hook forward priority 0;}'"
+        "iptables -N own; nft 'add table inet own; add chain inet own forward {type filter hook forward priority 0;}'",
+        "iptables -N lan; iptables -A own -o eth1 -j lan; iptables -N KUBE-API; iptables -A INPUT -j KUBE-API",
+        "mkdir -p /var/lib/kubelet/checkpoints; echo own >/var/lib/kubelet/checkpoints/model.pt" * chance.randint(0, 1),
     ]
     denied = [f"203.0.113.{number}" for number in (101, 102, 103)]
     rules = [f"host={host}; {chance.choice(DENIALS)}" for host in denied] + ["iptables -A FORWARD -j own"]
@@ -179,6 +184,35 @@ def test_the_machine_is_as_before(machine, seed):
     assert machine.state() == before
 
 
+@pytest.mark.parametrize(
+    ("rules", "is_exact"),
+    [
+        ("lan -d $host -j DROP; lan -j ACCEPT; own -o eth1 -j lan; own -j DROP", True),
+        ("lan -d $host -j DROP; FORWARD -p udp -j DROP; FORWARD -o eth1 -j lan", True),
+        ("own -d $host -m pkttype --pkt-type unicast -j DROP; own -j DROP", True),
+        ("lan -d $host -p tcp --dport 9 -j DROP; own ! -i eth0 -m state --state NEW -j lan; own -j DROP", True),
+        ("own -d $host -j DROP; own -j DROP; INPUT -j DROP; INPUT -p tcp --dport 22 -m limit -j DROP", True),
+        ("own -d $host -m limit --limit 1000/s -j DROP; own -j DROP", False),
+        ("lan -d $host -j DROP; own -d 203.0.113.0/24 -j lan; own -j DROP", False),
+        ("lan -i eth0 -j RETURN; lan -d $host -j DROP; own -j lan; own -j DROP", False),
+    ],
+)
+def test_nested_denials_apply_to_pods(machine, rules, is_exact):
+    host = "203.0.113.101"
+    commands = [f"iptables -A {rule}" for rule in ["FORWARD -j own", *rules.split(";")]]
+    machine(";".join([f"host={host}; iptables -N own; iptables -N lan", *commands, INSTALL]))
+    eventually(lambda: machine.reached_by_pod(ALLOWED))
+    assert machine.reached_by_pod(host) == []
+    said = machine.run(TIMER).stderr.splitlines()
+    assert ["cannot copy the denial" in line for line in said] == ([] if is_exact else [True]), said
+
+
+def test_interfaces_that_forward_keep_doing_so(machine):
+    machine("echo 1 | tee /proc/sys/net/ipv4/conf/eth{0,1}/forwarding; ln -s containerd /opt/martlet/bin/dockerd")
+    machine(INSTALL)
+    eventually(lambda: machine.reached_from("uplink", ALLOWED))
+
+
 def test_later_settings_outlast_a_second_run_and_the_removal(machine):
     machine(INSTALL)
     machine(
@@ -205,6 +239,9 @@ def test_the_address_is_the_one_that_reaches_the_server(machine):
 
     machine(INSTALL)
     assert address(f"echo {ALLOWED} >server; touch follows-route") == "203.0.113.7"
+    assert address("echo 203.0.113.7 >follows-route; ip link set eth1 down") == "203.0.113.7"
+    assert address("ip link set eth1 up; ip address flush dev eth1") == "198.51.100.15"
+    assert address("ip address add 203.0.113.7/24 dev eth1") == "203.0.113.7"
     assert address("ip address flush dev eth1; ip address add 203.0.113.9/24 dev eth1") == "203.0.113.9"
     assert address(f"ip route add unreachable {ALLOWED}") == "203.0.113.9"
     assert address("echo 198.51.100.15 >node-ip") == "198.51.100.15"
@@ -224,19 +261,24 @@ def test_the_node_reports_its_ports_and_what_cannot_be_read(machine):
 
     machine(INSTALL)
     machine.serve()
-    node = "{apiVersion: v1, kind: Node, metadata: {name: one}, spec: {podCIDR: 10.244.0.0/24}}"
+    node = "{apiVersion: v1, kind: Node, metadata: {name: one}, spec: {podCIDR: 10.244.0.0/24}, "
+    node += "status: {addresses: [{type: InternalIP, address: 203.0.113.7}]}}"
     kubectl("create", "--validate=false", "-f", "-", stdin="---\n" + node)
     machine("cp /run/data/admin.kubeconfig /etc/kubernetes/kubelet.conf; rm -rf /etc/ssh")
     for port in ("80/TCP", "1194/UDP", "51820/UDP"):
         machine.listen(port)
     assert report()["martlet.dev/host-ports"] == "80/TCP,1194/UDP"
+    for match in ("-d 203.0.113.7 --dport 8443", "-d 198.51.100.15 --dport 8444", "-m multiport --dports 81,82"):
+        machine(f"iptables -t nat -A PREROUTING -p tcp {match} -j DNAT --to 198.51.100.2")
+    machine("iptables -t nat -N KUBE-SERVICES; iptables -t nat -A PREROUTING -j KUBE-SERVICES")
+    machine("iptables -t nat -A KUBE-SERVICES -p tcp --dport 83 -j DNAT --to 10.244.0.2")
 
     undo = add_native_rule(machine, NATIVE_RULES[0])
     cni = "/etc/cni/net.d/50-martlet.conflist"
     machine(f"printf '\\0' >>/etc/hosts; echo , >>{cni}")
     before = machine.state()
     reported = report()
-    assert reported["martlet.dev/host-ports"] == "80/TCP,1194/UDP,51820/UDP"
+    assert reported["martlet.dev/host-ports"] == "80/TCP,81/TCP,82/TCP,1194/UDP,8443/TCP,51820/UDP"
     doctor = machine.run("martlet doctor --json --kubeconfig /run/data/admin.kubeconfig").stdout
     checks = machine.run("martlet setup --dry-run").stderr
     for said in (reported["martlet.dev/setup-problems"], doctor, checks):

@@ -71,7 +71,10 @@ class UsedMachine(contextlib.ExitStack):
         self.hold(*self.on_network, sys.executable, "-Sc", LISTEN, *port.split("/"))
 
     def reached_by_pod(self, *addresses: str) -> list[str]:
-        return call("nsenter", f"--net={self.root}/run/netns/pod", sys.executable, "-Sc", PROBE, *addresses).split()
+        return self.reached_from("pod", *addresses)
+
+    def reached_from(self, name: str, *addresses: str) -> list[str]:
+        return call("nsenter", f"--net={self.root}/run/netns/{name}", sys.executable, "-Sc", PROBE, *addresses).split()
 
     def serve(self) -> None:
         """Starts an API server, which ends with the machine."""

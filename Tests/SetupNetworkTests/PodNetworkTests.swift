@@ -93,12 +93,13 @@ struct PodNetworkTests {
     @Test func returnsWhatALaterRuleDenies() {
         let rules = [
             "FORWARD -j M", "FORWARD -j own", #"own -d 192.0.2.9/32 -m comment --comment "a b" -j DROP"#,
-            "own -m recent --update -j DROP", "own -i eth1 -j logged", "own -j REJECT", "logged -j DROP",
+            "own -i eth2 -m recent --update -j DROP", "own -i eth1 -j logged", "own -j REJECT", "logged -j DROP",
         ]
         let table = FirewallTable(name: "filter", lines: rules.map { "-A \($0)" })
         #expect(
             table.changes(filling: "M", with: ["-j ACCEPT"], from: "FORWARD", moves: true) == [
-                ":M - [0:0]", "-A M -d 192.0.2.9/32 -j RETURN", "-A M -i eth1 -j RETURN", "-A M -j ACCEPT",
+                ":M - [0:0]", "-A M -d 192.0.2.9/32 -j RETURN", "-A M -i eth2 -j RETURN", "-A M -i eth1 -j RETURN",
+                "-A M -j ACCEPT",
             ])
     }
 

@@ -109,9 +109,10 @@ choose_name() {
 choose_address() {
     address=${node_ip:-$(recall "$changes/node-ip")}
     if [ -n "$address" ]; then
-        [ -n "$(ip -4 -oneline address show to "$address/32")" ] \
+        has_address "$address" \
             || problem "this machine does not have the address $address: pass one of its addresses to --node-ip"
-    elif [[ -n $server && (-n $join || -e $changes/follows-route) ]]; then address=$(source_address "$server")
+    elif [[ -n $server && -n $join ]]; then address=$(source_address "$server")
+    elif [[ -n $server && -e $changes/follows-route ]]; then address=$(joined_address "$server")
     fi
 }
 

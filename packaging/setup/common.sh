@@ -70,8 +70,9 @@ delete() { [ $# = 0 ] || "$martlet" setup-step delete -- "$@"; } # path...
 
 # Sets `paths` to what the kubelet and kubeadm have in the kubelet's directory. The user may have other files there.
 find_kubelet_files() {
-    paths=(/var/lib/kubelet/{pods,plugins,plugins_registry,pod-resources,device-plugins,checkpoints,image_manager,pki}
-        /var/lib/kubelet/{config.yaml,instance-config.yaml,kubeadm-flags.env,*_manager_state,*_pods_state})
+    paths=(/var/lib/kubelet/{pods,plugins,plugins_registry,pod-resources,device-plugins,image_manager,pki}
+        /var/lib/kubelet/{config.yaml,instance-config.yaml,kubeadm-flags.env,*_manager_state,*_pods_state}
+        /var/lib/kubelet/checkpoints/checkpoint-*_*-????-??-??T*.tar)
 }
 
 # Sets `paths` to the volumes' directories, and the files that name their claims.
@@ -80,4 +81,13 @@ find_volumes() { paths=("$volumes"/pvc-????????-????-????-????-????????????{,.cl
 # Prints the address from which this machine reaches another one; nothing without a route, or for loopback.
 source_address() { # address
     [[ ! $(ip -4 -oneline route get "$1" 2>&1) =~ \ src\ ([0-9.]+) || ${BASH_REMATCH[1]} = 127.* ]] || echo "${BASH_REMATCH[1]}"
+}
+
+has_address() { [ -n "$(ip -4 -oneline address show to "$1/32")" ]; } # address
+
+# Prints the address with which the node has joined, or the present route's while the machine lacks that one.
+joined_address() { # server
+    local first
+    first=$(recall "$changes/follows-route")
+    if [ -n "$first" ] && has_address "$first"; then echo "$first"; else source_address "$1"; fi
 }

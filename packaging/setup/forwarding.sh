@@ -8,7 +8,8 @@ users_forward_rules() { iptables --wait --list-rules FORWARD | awk '$1 == "-A" &
 start_forwarding() {
     [ "$(cat "$ipv4/ip_forward")" = 0 ] || return 0
     # Docker sets this policy only if it finds forwarding off. The kubelet starts after it, unless it starts on demand.
-    if command -v dockerd >/dev/null && ! systemctl is-active --quiet docker \
+    # The policy would cut off the interfaces that forward already.
+    if command -v dockerd >/dev/null && ! systemctl is-active --quiet docker && ! grep -qx 1 "$ipv4"/conf/*/forwarding \
         && [[ $(iptables-save -t filter) = *$'\n:FORWARD ACCEPT '*$'\nCOMMIT'* ]]; then
         users_forward_rules | put "$changes/forward-policy"
         iptables --wait --policy FORWARD DROP

@@ -15,6 +15,8 @@ describe_installation() {
   put kubelet, kubeadm and kubectl from ${from:-$mirror} into $binaries, and link kubectl if there is none
   run kubelet.service, and martlet-containerd.service, which is separate from any other containerd
   add $endpoint to /etc/hosts, turn on IP forwarding, and keep iptables rules and routes with martlet-network.timer
+  route packets between all interfaces of this machine, unless your FORWARD chain drops them
+  admit clients to Services even if your INPUT or FORWARD rules ban them
   write to $settings, $state, $volumes, /etc/kubernetes, /var/lib/kubelet, /etc/cni/net.d and /opt/cni/bin
 END
     [ -n "$server" ] || cat <<END
@@ -375,7 +377,7 @@ install_further_node() {
     record_start
     put "$server_record" <<<"$server"
     # An upgrade keeps the address of a node that has joined with 0.3.0.
-    [ -z "$join" ] || remember "$changes/follows-route" ''
+    [ -z "$join" ] || source_address "$server" | put "$changes/follows-route"
     put "$changes/pods" <<<"$pods"
     install_packages
     install_binaries

@@ -2,9 +2,9 @@
 # The steps that undo `martlet setup`, wherever it has stopped.
 
 # Setup or the kubelet creates these if they are missing. Each comes before its parent.
-shared_directories=("$settings"{/kubelet.conf.d,} /etc/kubernetes{/pki,/manifests,} /var/lib/kubelet /var/log/{pods,containers}
+shared_directories=("$settings"{/kubelet.conf.d,} /etc/kubernetes{/pki,/manifests,} /var/lib/kubelet{/checkpoints,}
     /opt/cni{/bin,} /etc/cni{/net.d,} /var/lib/cni{/results,} /usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},}
-    "$binaries" "$state/containerd")
+    /var/log/{pods,containers} "$binaries" "$state/containerd")
 
 # A further node may run a member of its own, whose data is not setup's.
 has_own_cluster() { [ -e "$kept/cluster-cidr" ]; }

@@ -1,7 +1,19 @@
 extension FirewallTable {
     private static let hostPortPrefix: String = "CNI-HOSTPORT-"
+    /// Those of setup, the kubelet and kube-proxy. A user's chain may start with `KUBE-` too.
+    private static let clusterChains: Set<String> = [
+        "MARTLET-FORWARD", "MARTLET-INPUT", "MARTLET-MASQUERADE", "KUBE-EXTERNAL-SERVICES", "KUBE-FIREWALL",
+        "KUBE-FORWARD", "KUBE-IPTABLES-HINT", "KUBE-IPVS-FILTER", "KUBE-IPVS-OUT-FILTER", "KUBE-KUBELET-CANARY",
+        "KUBE-LOAD-BALANCER", "KUBE-MARK-MASQ", "KUBE-NODE-PORT", "KUBE-NODEPORTS", "KUBE-POSTROUTING",
+        "KUBE-PROXY-CANARY", "KUBE-PROXY-FIREWALL", "KUBE-SERVICES", "KUBE-SOURCE-RANGES-FIREWALL",
+    ]
+    /// kube-proxy appends a hash to these.
+    private static let servicePrefixes: Set<String> = ["KUBE-EXT-", "KUBE-FW-", "KUBE-SEP-", "KUBE-SVC-", "KUBE-SVL-"]
+    private static let hashLength: Int = 16
 
-    private static func isOfCluster(_ chain: String) -> Bool { chain.hasPrefix("KUBE-") || chain.hasPrefix("MARTLET-") }
+    private static func isOfCluster(_ chain: String) -> Bool {
+        clusterChains.contains(chain) || servicePrefixes.contains(String(chain.dropLast(hashLength)))
+    }
 
     static func mayBeOfCluster(_ chain: String) -> Bool { isOfCluster(chain) || chain.hasPrefix(hostPortPrefix) }
 

@@ -3,12 +3,6 @@ import Wire
 /// One table of iptables, as `iptables-save` prints it. Changes are lines for `iptables-restore --noflush`.
 struct FirewallTable: Sendable {
     struct Rule: Sendable {
-        /// The matches that count no packets, so that a second rule can have them too.
-        private static let statelessMatches: Set<String> = [
-            "addrtype", "comment", "conntrack", "icmp", "iprange", "mac", "mark", "multiport", "set", "state", "tcp",
-            "udp",
-        ]
-
         let chain: String
         /// What follows `-A CHAIN`.
         let text: String
@@ -34,14 +28,7 @@ struct FirewallTable: Sendable {
         /// Whether a CNI plugin has added it for a pod of setup's network.
         var isOfPod: Bool { text.contains(#"name: \"martlet\""#) && target?.hasPrefix("CNI-") == true }
 
-        /// A rule that returns the same packets to the calling chain; nil if a match counts packets.
-        var returning: String? {
-            guard let targetIndex else { return nil }
-            let matches: [String] = Array(words[..<targetIndex])
-            guard zip(matches, matches.dropFirst()).allSatisfy({ $0 != "-m" || Self.statelessMatches.contains($1) })
-            else { return nil }
-            return (matches + ["-j", "RETURN"]).joined(separator: " ").replacing("-m comment ", with: "")
-        }
+        var matches: RuleMatches { RuleMatches(words: Array(words[..<(targetIndex ?? words.count)])) }
 
         /// Whether it matches new connections regardless of their addresses, ports and interfaces.
         var matchesAll: Bool {
@@ -58,7 +45,9 @@ struct FirewallTable: Sendable {
         }
     }
 
-    private static let depthMax: Int = 8
+    private typealias Denial = (rule: Rule, matches: RuleMatches)
+
+    static let depthMax: Int = 8
     /// From these chains on, ufw logs packets as blocked.
     private static let ufwDefaults: String = "ufw-after-"
 
@@ -111,16 +100,23 @@ struct FirewallTable: Sendable {
     /// - Parameter moves: False to leave a jump where it is, because another program insists on the order.
     func changes(filling chain: String, with rules: [String], from builtIn: String, moves: Bool) -> [String] {
         let jump: String = "-j \(chain)"
-        let present: [Int] = self[builtIn].indices.filter { self[builtIn][$0].text == jump }
-        let others: [Rule] = self[builtIn].filter { $0.text != jump }
-        let place: Int = others.firstIndex { isFinal($0) } ?? others.count
-        let stays: Bool = present == [place] || (!moves && present.count == 1 && present[0] <= place)
-        let later: [Rule] = Array(others[(stays ? present[0] : place)...])
-        let wanted: [String] = denials(in: later).compactMap(\.returning) + rules
+        let (present, place, later) = placement(of: jump, in: builtIn, moves: moves)
+        let returns: [String] = denials(in: later).map { ($0.matches.words + ["-j RETURN"]).joined(separator: " ") }
+        let wanted: [String] = returns + rules
         let isCurrent: Bool = chains[chain]?.map(\.text) == wanted
         let filling: [String] = isCurrent ? [] : [":\(chain) - [0:0]"] + wanted.map { "-A \(chain) \($0)" }
-        if stays { return filling }
+        if present == [place] { return filling }
         return filling + present.map { _ in "-D \(builtIn) \(jump)" } + ["-I \(builtIn) \(place + 1) \(jump)"]
+    }
+
+    /// Returns the denials for which the chain returns more packets than they deny.
+    ///
+    /// - Parameter ports: The destination ports that the chain admits; nil for all.
+    func widenedDenials(after chain: String, in builtIn: String, moves: Bool, ports: Set<UInt16>?) -> [Rule] {
+        denials(in: placement(of: "-j \(chain)", in: builtIn, moves: moves).later).filter { denial in
+            if let ports, let denied = denial.matches.ports, ports.isDisjoint(with: denied) { return false }
+            return !denial.matches.isExact
+        }.map { $0.rule }
     }
 
     /// Returns the changes that delete rules, and the chains that they lead to.
@@ -138,14 +134,43 @@ struct FirewallTable: Sendable {
             input: (["*\(name)"] + lines + ["COMMIT\n"]).joined(separator: "\n"))
     }
 
-    /// Returns the specific rules that deny packets, also from the chains that all packets enter.
-    private func denials(in rules: [Rule], depth: Int = 0) -> [Rule] {
-        guard depth < Self.depthMax else { return [] }
-        return rules.prefix { $0.target != "RETURN" }.flatMap { rule -> [Rule] in
-            guard let target = rule.target, !target.hasPrefix(Self.ufwDefaults) else { return [] }
-            if rule.matchesAll { return denials(in: self[target], depth: depth + 1) }
-            return deniesAll(target, depth: depth) ? [rule] : []
+    /// Returns where a jump is, where it belongs, and the rules after that place.
+    private func placement(of jump: String, in chain: String, moves: Bool) -> (
+        present: [Int], place: Int, later: [Rule]
+    ) {
+        let present: [Int] = self[chain].indices.filter { self[chain][$0].text == jump }
+        let others: [Rule] = self[chain].filter { $0.text != jump }
+        let last: Int = others.firstIndex { isFinal($0) } ?? others.count
+        let place: Int = !moves && present.count == 1 ? min(present[0], last) : last
+        return (present, place, Array(others[place...]))
+    }
+
+    /// Returns the specific rules that deny packets, also from nested chains. Their matches cover at least those packets.
+    ///
+    /// - Parameter outer: The conditions under which packets reach the rules; nil if all new connections do.
+    private func denials(in rules: [Rule], within outer: RuleMatches? = nil, depth: Int = 0) -> [Denial] {
+        var found: [Denial] = []
+        var hasExceptions: Bool = false
+        for rule in rules {
+            guard let target = rule.target, !target.hasPrefix(Self.ufwDefaults) else { continue }
+            if target == "RETURN" {
+                if rule.matches.isExact, rule.matches.words.isEmpty { break }
+                hasExceptions = true
+                continue
+            }
+            var matches: RuleMatches = rule.matches.within(outer ?? RuleMatches())
+            if hasExceptions { matches.isExact = false }
+            let isSpecific: Bool = outer != nil || hasExceptions || !rule.matchesAll
+            if isSpecific, ["DROP", "REJECT"].contains(target) {
+                found.append((rule, matches))
+            } else if depth < Self.depthMax {
+                found += denials(in: self[target], within: isSpecific ? matches : nil, depth: depth + 1)
+            } else if !self[target].isEmpty {
+                matches.isExact = false
+                found.append((rule, matches))
+            }
         }
+        return found
     }
 
     private func isFinal(_ rule: Rule, depth: Int = 0) -> Bool {

@@ -41,6 +41,8 @@ struct HostPorts: Sendable {
     var attachments: [Attachment]
     /// Those of the sockets' processes that run in a pod with `hostNetwork`.
     var podProcesses: Set<Int> = []
+    /// Nil if the table cannot be read, which the repair of the pod network reports.
+    var nat: FirewallTable?
 
     /// The ports that count only if the next run sees them too.
     var unconfirmed: [String] { Set(sockets.filter(\.mayBeClient).map(\.port)).sorted() }
@@ -49,7 +51,7 @@ struct HostPorts: Sendable {
     ///
     /// - Parameter earlier: The ``unconfirmed`` ports of the previous run.
     func taken(at addresses: [String], earlier: Set<String>) -> (all: String, byPods: String) {
-        var ports: Set<String> = []
+        var ports: Set<String> = Set(nat?.forwardedPorts(at: addresses.compactMap { IPAddress($0) }) ?? [])
         var ofPods: Set<String> = []
         let hosts: [String] = ["*", "0.0.0.0", "::"] + addresses + addresses.map { "::ffff:\($0)" }
         for socket in sockets where hosts.contains(socket.host) {
@@ -107,7 +109,8 @@ extension HostPorts {
             sockets: sockets,
             sshSettings: try (["/etc/ssh/sshd_config"] + files.map { "\(included)/\($0)" }).flatMap(
                 Files.lines(of:)),
-            attachments: try attachments(), podProcesses: Set(sockets.flatMap(\.processes)).filter(isInPod))
+            attachments: try attachments(), podProcesses: Set(sockets.flatMap(\.processes)).filter(isInPod),
+            nat: try? await Firewall.ip.table("nat"))
     }
 
     /// A process that has just ended counts as the machine's until the next run.

@@ -8,6 +8,7 @@ struct PodNetwork: Sendable {
     static let routeOrigin: String = "109"
     /// host-local has a file for each pod's address here, until a reboot.
     static let addressDirectory: String = "/run/martlet-node/addresses"
+    private static let inputPorts: [UInt16] = [6443, 10250]
 
     var node: String
     /// The cluster's pod CIDR.
@@ -85,7 +86,7 @@ struct PodNetwork: Sendable {
         let fromPods: String = isInUse ? "-s \(pods) -i veth+" : "-s \(pods)"
         let fromNodes: [String] = otherAddresses.map { "-s \($0)/32" }
         let input: [String] = ([fromPods] + fromNodes).flatMap { source in
-            [6443, 10250].map { "\(source) -p tcp -m tcp --dport \($0) -j ACCEPT" }
+            Self.inputPorts.map { "\(source) -p tcp -m tcp --dport \($0) -j ACCEPT" }
         }
         let toPods: [String] = isInUse ? peers.map { "-s \($0.pods)" } + fromNodes : []
         let forward: [String] =
@@ -94,6 +95,16 @@ struct PodNetwork: Sendable {
         return table.command(
             table.changes(filling: "MARTLET-INPUT", with: input, from: "INPUT", moves: isInUse)
                 + table.changes(filling: "MARTLET-FORWARD", with: forward, from: "FORWARD", moves: isInUse))
+    }
+
+    func problems(ofFilter table: FirewallTable) -> [String] {
+        let rules: [FirewallTable.Rule] =
+            table.widenedDenials(after: "MARTLET-INPUT", in: "INPUT", moves: isInUse, ports: Set(Self.inputPorts))
+            + table.widenedDenials(after: "MARTLET-FORWARD", in: "FORWARD", moves: isInUse, ports: nil)
+        return rules.prefix(1).map {
+            "the firewall may block pods, because setup cannot copy the denial \"-A \($0.chain) \($0.text)\" exactly: "
+                + "move the rules that deny everything to the end of INPUT or FORWARD"
+        }
     }
 
     func changes(ofNAT table: FirewallTable) -> HostCommand? {

@@ -68,11 +68,13 @@ package struct PodNetworkRepair: Sendable {
 
     private func repair(_ network: PodNetwork, _ ports: HostPorts?, _ problems: inout Problems) async {
         var commands: [HostCommand] = []
-        await problems.attempt {
+        let ofFilter: [String]? = await problems.attempt {
             let filter: FirewallTable = try await Firewall.ip.table("filter")
             // At once, because the change names a position.
             if let command = network.changes(ofFilter: filter) { try await execute(command) }
+            return network.problems(ofFilter: filter)
         }
+        problems.add(ofFilter ?? [])
         if let nat = await problems.attempt("", { try await Firewall.ip.table("nat") }) {
             if let command = network.changes(ofNAT: nat) { commands.append(command) }
             commands += ports?.repairs(ofNAT: nat) ?? []

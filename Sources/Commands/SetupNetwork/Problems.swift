@@ -4,6 +4,8 @@ import APIErrors
 struct Problems: Sendable {
     private(set) var lines: [String] = []
 
+    mutating func add(_ found: [String]) { lines += found }
+
     /// Returns nil if the step fails.
     @discardableResult
     mutating func attempt<Answer>(_ context: String = "", _ step: () async throws -> Answer) async -> Answer? {
