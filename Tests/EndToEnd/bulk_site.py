@@ -23,6 +23,7 @@ VERSIONS = {
     "roles": RBAC,
     "rolebindings": RBAC,
     DEFINITIONS: "apiextensions.k8s.io/v1",
+    "mutatingwebhookconfigurations": "admissionregistration.k8s.io/v1",
     "validatingwebhookconfigurations": "admissionregistration.k8s.io/v1",
 }
 #: The webhook gets the objects with these labels.
@@ -61,8 +62,9 @@ class Gate(http.server.ThreadingHTTPServer):
         def do_POST(self):
             review = json.loads(self.rfile.read(int(self.headers["content-length"])))
             request = review.pop("request")
-            self.server.arrived.append(request["name"])
+            self.server.arrived.append(request.get("name"))
             self.server.opened.wait()
+            self.server.actions.get(request.get("name"), lambda: None)()
             body = json.dumps(review | {"response": {"uid": request["uid"], "allowed": True}}).encode()
             self.send_response(200)
             self.send_header("content-length", str(len(body)))
@@ -75,6 +77,8 @@ class Gate(http.server.ThreadingHTTPServer):
     def __init__(self, folder):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.arrived, self.opened = [], threading.Event()
+        #: What happens before an object of a name is admitted.
+        self.actions = {}
         self.opened.set()
         key, certificate = make_key_and_certificate(folder, "gate")
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

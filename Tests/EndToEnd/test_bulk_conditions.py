@@ -2,6 +2,7 @@
 
 import base64
 import concurrent.futures
+import itertools
 import json
 import subprocess
 import time
@@ -11,7 +12,7 @@ import pytest
 from bulk_operations import Operation
 from bulk_service import bulk as bulk
 from bulk_service import connect, selection
-from bulk_site import SLOW, Client, Site, create, delete, label
+from bulk_site import SLOW, Client, Site, create, delete, label, path
 from disks import fill, small_disk
 from plane import API_ONLY, BIN, ControlPlane
 from waiting import eventually
@@ -78,6 +79,126 @@ def test_a_slow_write_does_not_reach_the_next_owner_of_its_namespace(site, pool)
     assert [item["metadata"] for item in admin.get("secrets", "reused/")["items"]] == [own["metadata"]]
 
 
+def webhook(site, namespace, **fields):
+    """Returns a webhook for all that the namespace's administrator does."""
+    own = {
+        "objectSelector": {},
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": namespace}},
+        "matchConditions": [{"name": "user", "expression": 'request.userInfo.username == "nobody"'}],
+        "rules": [{"operations": ["*"], "apiGroups": ["*"], "apiVersions": ["*"], "resources": ["*/*"]}],
+    }
+    return site.gate.configuration | own | fields
+
+
+@pytest.mark.parametrize("namespace", ["replaced", "relabeled"])
+def test_held_requests_are_authorized_again_as_they_were_sent(site, namespace):
+    def at(resource, name=""):
+        return path(resource, f"{namespace}/{name}")
+
+    def bound(name):
+        return {"metadata": {"name": name}, "target": {"name": "node"}}
+
+    def versions():
+        return [admin.get(one.resource, one.name)["metadata"]["resourceVersion"] for one in objects[:-1]]
+
+    admin = site.clients[0]
+    user = Client(admin.plane, admin.bulk, "nobody-token")
+    template = {"metadata": {"labels": {"a": "b"}}, "spec": POD}
+    objects = [
+        create("serviceaccounts", f"{namespace}/app"),
+        create("secrets", f"{namespace}/a"),
+        *(create("pods", f"{namespace}/{name}", spec=POD | {"serviceAccountName": "app"}) for name in "abcd"),
+        create("replicationcontrollers", f"{namespace}/a", spec={"replicas": 0, "template": template}),
+    ]
+    # The status if the namespace stays. Pod d has no node to connect to.
+    requests = [
+        (201, "POST", at("serviceaccounts", "app") + "/token", {"spec": {}}),
+        (200, "DELETE", at("secrets")),
+        (201, "POST", at("pods", "a") + "/eviction", {"metadata": {"name": "a"}}),
+        (201, "POST", at("pods", "b") + "/binding", bound("b")),
+        (201, "POST", at("bindings"), bound("c")),
+        (200, "PATCH", at("replicationcontrollers", "a") + "/scale", {"spec": {"replicas": 1}}, "merge-patch+json"),
+        (400, "POST", at("pods", "d") + "/exec?command=ls&stdout=1"),
+        (400, "GET", at("pods", "d") + "/attach?stdout=1"),
+        (400, "GET", at("pods", "d") + "/portforward"),
+    ]
+    parts = ["*/token", "*/eviction", "*/binding", "bindings", "*/scale", "*/exec", "*/attach", "*/portforward"]
+    rules = [
+        {"apiGroups": [""], "resources": parts, "verbs": ["*"]},
+        {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "deletecollection"]},
+    ]
+    admin.add(
+        create("mutatingwebhookconfigurations", namespace, webhooks=[webhook(site, namespace)]),
+        create("namespaces", namespace),
+        *objects,
+        create("roles", f"{namespace}/parts", rules=rules),
+        binding(f"{namespace}/parts", "Role", "parts"),
+    )
+    eventually(lambda: user.get("secrets", f"{namespace}/a"))
+    with concurrent.futures.ThreadPoolExecutor(len(requests)) as pool, site.gate.closed():
+        began = time.monotonic()
+        held = [pool.submit(user.request, *request[1:]) for request in requests]
+        eventually(lambda: len(site.gate.arrived) >= len(held))
+        if namespace == "replaced":
+            admin.add(delete("namespaces", namespace))
+            eventually(lambda: not admin.get("namespaces", namespace))
+            admin.add(create("namespaces", namespace), *objects)
+        else:
+            admin.add(label("namespaces", namespace, "new"), *(label(one.resource, one.name, "new") for one in objects))
+        before = versions()
+        has_timed_out = time.monotonic() - began > 30
+    found = codes(one.result() for one in held)
+    if namespace == "replaced":
+        assert found == [403] * len(held) or has_timed_out
+        assert versions() == before
+    else:
+        assert found == [request[0] for request in requests]
+
+
+def test_the_deletion_of_a_collection_spares_a_successor(site, pool):
+    admin, user = team(site, "successor")
+    admin.add(create("validatingwebhookconfigurations", "successor", webhooks=[webhook(site, "successor")]))
+    admin.add(create("secrets", "successor/a", {"labels": {"old": "yes"}}))
+    with site.gate.closed():
+        held = pool.submit(user.request, "DELETE", path("secrets", "successor/") + "?labelSelector=old")
+        eventually(lambda: site.gate.arrived)
+        admin.add(delete("secrets", "successor/a"), create("secrets", "successor/a"))
+    assert held.result()[0] == 200
+    assert admin.get("secrets", "successor/a")
+
+
+@pytest.mark.parametrize("backend", ["one", "etcd"])
+def test_a_busy_object_does_not_starve_a_batch_that_leaves_it_unchanged(site, on_etcd, backend):
+    def write(first, name, meanwhile):
+        site.gate.actions[name] = lambda: admin.add(meanwhile())
+        return codes(admin.in_bulk([first, create("secrets", f"renewed/{name}", {"labels": SLOW})], atomic=True))
+
+    def held_by(holder):
+        return Operation("merge", "leases", "renewed/lock", {"spec": {"holderIdentity": holder}})
+
+    site, numbers = on_etcd if backend == "etcd" else site, itertools.count()
+    admin, _ = team(site, "renewed")
+    admin.add(create("leases", "renewed/lock", spec={"holderIdentity": "a"}))
+    test = Operation("json", "leases", "renewed/lock", [{"op": "test", "path": "/spec/holderIdentity", "value": "a"}])
+    assert write(test, "kept", lambda: label("leases", test.name, f"v{next(numbers)}")) == [200, 201]
+    assert site.gate.arrived.count("kept") == 1
+    assert write(test, "lost", lambda: held_by("b")) == [422, 424]
+    assert write(held_by("b"), "retaken", lambda: held_by("c")) == [200, 201]
+    assert admin.get("leases", test.name)["spec"] == {"holderIdentity": "b"}
+
+
+def test_a_batch_that_names_its_namespace_notices_the_deletion(site, pool):
+    admin, _ = team(site, "named")
+    unchanged = label("namespaces", "named", "same")
+    admin.add(unchanged, create("secrets", "named/stays", {"finalizers": ["example.com/wait"]}))
+    operations = [unchanged, create("secrets", "named/a"), create("secrets", "default/named", {"labels": SLOW})]
+    with site.gate.closed():
+        held = pool.submit(admin.in_bulk, operations, atomic=True)
+        eventually(lambda: site.gate.arrived)
+        admin.add(delete("namespaces", "named"))
+    assert codes(held.result()) == [424, 403, 424]
+
+
 def test_doctor_names_objects_without_a_namespace(site):
     def findings():
         words = [BIN / "martlet", "doctor", "--json", "--kubeconfig", admin.plane.kubeconfig]
@@ -140,6 +261,19 @@ def test_bulk_writes_take_turns_at_a_webhook(site, pool):
         # Each timeout of the webhook lets others in.
         assert len(site.gate.arrived) <= 33 * (1 + (time.monotonic() - began) // 30)
     assert codes(many.result() + one.result()) == [201] * 151
+
+
+def test_the_webhooks_of_a_server_share_as_many_turns_as_their_timeout_allows(site, pool):
+    admin, user = team(site, "shared")
+    webhooks = [webhook(site, "shared", name=f"{name}.example.com", timeoutSeconds=5) for name in "abcd"]
+    admin.add(create("validatingwebhookconfigurations", "shared", webhooks=webhooks))
+    with site.gate.closed():
+        began = time.monotonic()
+        many = pool.submit(user.in_bulk, [create("secrets", f"shared/s{n}") for n in range(40)])
+        eventually(lambda: len(site.gate.arrived) >= 16)
+        time.sleep(1)
+        assert len(site.gate.arrived) <= 16 * (1 + (time.monotonic() - began) // 5)
+    assert codes(many.result()) == [201] * 40
 
 
 def test_open_follows_do_not_end_a_write(site, bulk):

@@ -21,8 +21,7 @@ extension Registry {
         var pods = operation
         if operation.subresource == nil {
             pods.aimAtBindingOfPod()
-            // That is not the resource that was authorized.
-            pods.authorizedAt = nil
+            pods.keepAuthorization(of: operation)
         }
         pods.name = name
         pods.wantsJSON = false

@@ -50,12 +50,20 @@ extension Registry {
     }
 
     /// Repeats the authorization if the namespace has changed since: it may be a new one, with another owner.
+    ///
+    /// Has to be called after the target is read, and before it is used.
     func authorizeAgain(_ operation: Operation) async throws(APIError) {
-        guard let name = operation.namespace, let found = try container(Self.namespaceType, name),
-            operation.isAuthorized(before: found.container.revision)
-        else { return }
-        let asked: Attributes = Attributes(of: operation)
+        // A namespace's bindings also give rights to the Namespace object.
+        let name: String? = operation.type === Self.namespaceType ? operation.name : operation.namespace
+        guard try hasChanged(namespace: name, since: operation.authorizedAt) else { return }
+        let asked: Attributes = operation.authorizedAs?.attributes ?? Attributes(of: operation)
         try asked.check(await authorizer.decision(on: asked, under: policy.current, pausing: operation.slot))
+    }
+
+    /// False if either is nil.
+    package func hasChanged(namespace name: String?, since revision: Revision?) throws(APIError) -> Bool {
+        guard let name, let revision, let found = try container(Self.namespaceType, name) else { return false }
+        return revision < found.container.revision && !AtomicBatch.isPending(found.container.revision)
     }
 
     private func container(_ type: MessageType, _ name: String) throws(APIError) -> (
@@ -68,7 +76,21 @@ extension Registry {
     }
 }
 
+/// A class, so that it adds only one word to every operation.
+final class AuthorizedRequest: Sendable {
+    let attributes: Attributes
+
+    fileprivate init(_ attributes: Attributes) { self.attributes = attributes }
+}
+
 extension Operation {
+    /// Makes this operation depend on the rights for the one that causes it, which has another verb or resource.
+    mutating func keepAuthorization(of cause: Operation) {
+        guard cause.authorizedAt != nil else { return }
+        authorizedAt = cause.authorizedAt
+        authorizedAs = cause.authorizedAs ?? AuthorizedRequest(Attributes(of: cause))
+    }
+
     /// Whether somebody else has stored this revision since the authorization.
     func isAuthorized(before revision: Revision) -> Bool {
         guard let authorizedAt else { return false }

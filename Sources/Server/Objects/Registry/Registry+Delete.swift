@@ -6,7 +6,11 @@ import Wire
 
 extension Registry {
     /// Deletes an object, or marks it as deleted while it has finalizers, dependents or a grace period.
-    func delete(_ operation: Operation, from origin: WriteOrigin = .direct) async throws(APIError) -> Outcome {
+    ///
+    /// - Parameter listedUID: An object with another UID counts as not found.
+    func delete(
+        _ operation: Operation, from origin: WriteOrigin = .direct, listedUID: String? = nil
+    ) async throws(APIError) -> Outcome {
         let name = operation.name ?? ""
         for _ in 0...Self.retriesMax {
             guard let stored = try find(operation, name: name) else {
@@ -15,6 +19,7 @@ extension Registry {
             if operation.isAuthorized(before: stored.revision) { try await authorizeAgain(operation) }
             if let removed = try await removeUnreadable(stored, operation) { return removed }
             let tree = try await requestedForm(of: stored, operation)
+            if let listedUID, listedUID != tree.metadata.uid { throw .notFound(operation.qualified, name) }
             try checkPreconditions(tree, operation)
             try await Admission.validate(
                 AdmissionRequest(
@@ -135,6 +140,7 @@ extension Registry {
     /// - Throws: 504 if the time limit is exceeded; objects that were already deleted stay deleted.
     func deleteCollection(_ operation: Operation) async throws(APIError) -> Outcome {
         let answer = try await listConverted(operation)
+        try await authorizeAgain(operation)
         let deadline = ContinuousClock.now + environment.collectionDeletionMax
         // The names are read first, because a full store discards the history of what is deleted.
         for (index, batch) in try Self.batches(of: answer, operation).enumerated() {
@@ -143,7 +149,7 @@ extension Registry {
                     "request did not complete within requested timeout "
                         + "- context deadline exceeded")
             }
-            try await delete(batch.map { operation.deletion(ofObject: $0.name, in: $0.namespace) })
+            try await delete(batch, of: operation)
         }
         var pages = answer.pages
         do throws(APIError) { _ = try pages.next { _, _ in } } catch  where error.reason == .expired {
@@ -163,8 +169,8 @@ extension Registry {
     /// Returns the names of a list's objects, in groups that may be in memory at once.
     private static func batches(
         of list: ListResult, _ operation: Operation
-    ) throws(APIError) -> [[(namespace: String, name: String)]] {
-        var batches: [[(namespace: String, name: String)]] = []
+    ) throws(APIError) -> [[ListedObject]] {
+        var batches: [[ListedObject]] = []
         var bytesLeft = 0
         var pages = list.pages
         while try pages.next({ (bytes, _) throws(APIError) in
@@ -179,11 +185,14 @@ extension Registry {
     }
 
     /// Deletes objects concurrently, so that the store writes them in one batch.
-    private func delete(_ operations: [Operation]) async throws(APIError) {
+    private func delete(_ objects: [ListedObject], of collection: Operation) async throws(APIError) {
         let failure: APIError? = await withTaskGroup(of: APIError?.self) { group in
-            for operation in operations {
+            for object in objects {
+                let operation: Operation = collection.deletion(ofObject: object.name, in: object.namespace)
                 group.addTask {
-                    do throws(APIError) { _ = try await self.delete(operation, from: .collection) } catch {
+                    do throws(APIError) {
+                        _ = try await self.delete(operation, from: .collection, listedUID: object.uid)
+                    } catch {
                         // The object is already deleted.
                         return error.reason == .notFound ? nil : error
                     }
@@ -196,6 +205,8 @@ extension Registry {
     }
 }
 
+private typealias ListedObject = (namespace: String, name: String, uid: String)
+
 extension Operation {
     /// Returns the operation that deletes one object of a collection.
     fileprivate func deletion(ofObject name: String, in namespace: String) -> Operation {
@@ -206,10 +217,10 @@ extension Operation {
         return one
     }
 
-    fileprivate func name(ofObject bytes: RawSpan) throws(APIError) -> (namespace: String, name: String) {
+    fileprivate func name(ofObject bytes: RawSpan) throws(APIError) -> ListedObject {
         do throws(ProtobufError) {
             let header = try ObjectHeader(bytes)
-            return (header.namespace, header.name)
+            return (header.namespace, header.name, header.uid)
         } catch { throw .damaged(type, error) }
     }
 }

@@ -28,7 +28,9 @@ extension Registry {
         deletion.write.isDryRun = deletion.write.isDryRun || operation.write.isDryRun
         let isOfOneVersion = deletion.write.delete.preconditionResourceVersion != nil
         for _ in 0...Self.evictionRetriesMax {
-            guard let pod = CoreV1.Pod(try get(deletion).tree()) else { throw .unknownPath }
+            let stored: EncodedObject = try get(deletion)
+            if operation.isAuthorized(before: stored.revision) { try await authorizeAgain(operation) }
+            guard let pod = CoreV1.Pod(try stored.tree()) else { throw .unknownPath }
             guard pod.needsNoBudget else {
                 try await evict(pod, withinBudget: deletion)
                 return .tree(Self.created.tree, status: 201)
@@ -75,6 +77,8 @@ extension Registry {
         _ pod: CoreV1.Pod, _ deletion: Operation, onlyAsObserved: Bool = false
     ) async throws(APIError) {
         var deletion = deletion
+        // The caller's rights and the budget were checked for this pod, not for the next one of its name.
+        if deletion.write.delete.preconditionUID == nil { deletion.write.delete.preconditionUID = pod.metadata.uid }
         if onlyAsObserved, deletion.write.delete.preconditionResourceVersion == nil {
             deletion.write.delete.preconditionResourceVersion = pod.metadata.resourceVersion
         }

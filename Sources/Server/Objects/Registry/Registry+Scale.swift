@@ -8,6 +8,7 @@ extension Registry {
     func scale(_ operation: Operation) async throws(APIError) -> Outcome {
         var object: Operation = operation
         object.subresource = nil
+        object.keepAuthorization(of: operation)
         let main: Operation = object
         switch operation.verb {
         case .get:

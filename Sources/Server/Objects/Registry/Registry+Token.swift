@@ -18,7 +18,9 @@ extension Registry {
         try await Admission.mutate(&admission)
         var main = operation
         main.subresource = nil
-        let account = CoreV1.ServiceAccount(unchecked: try get(main).tree()).metadata
+        let stored: EncodedObject = try get(main)
+        if operation.isAuthorized(before: stored.revision) { try await authorizeAgain(operation) }
+        let account = CoreV1.ServiceAccount(unchecked: try stored.tree()).metadata
         let request = try tokens.completed(
             AuthenticationV1.TokenRequest(unchecked: admission.object), for: account, now: environment.now())
         admission.object = request.tree
@@ -26,6 +28,7 @@ extension Registry {
         var binding = TokenRequests.Binding()
         if let bound = try tokens.boundObject(of: request) {
             try look(up: bound, in: account.namespace, into: &binding)
+            try await authorizeAgain(operation)
         }
         let id = environment.makeUID()
         let answer = try tokens.issue(request, for: account, binding: binding, now: environment.now(), id: id)

@@ -38,7 +38,9 @@ extension Registry {
     private func create(missing sent: Proposal, _ operation: Operation) async throws(APIError) -> Outcome {
         var proposal: Proposal = sent
         proposal.object.metadata.resourceVersion = ""
-        try authorizer.permit(Attributes(of: operation.part(.create)), under: policy.current)
+        var creation: RequestTarget = operation.target
+        creation.verb = Operation.Verb.create.rawValue
+        try authorizer.permit(Attributes(user: operation.caller, creation), under: policy.current)
         operation.audit?.record(request: proposal.object)
         if let conversion = operation.conversion { proposal.object = conversion.stored(proposal.object) }
         return .object(try await create(proposal, operation), status: 201)

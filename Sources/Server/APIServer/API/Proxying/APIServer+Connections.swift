@@ -12,31 +12,25 @@ extension APIServer {
     func connect(_ route: Router.Route, _ request: APIRequest, _ context: RequestContext) async throws(APIError)
         -> APIResponse
     {
-        try await NodeConnector(api: self, caller: context.caller).connect(route, request, context)
+        try await NodeConnector(api: self, context: context).connect(route, request)
     }
 }
 
 /// Connects one user.
 private struct NodeConnector {
     let api: APIServer
-    let caller: UserInfo
+    let context: RequestContext
 
+    private var caller: UserInfo { context.caller }
     private var registry: Registry { api.registry }
     private var forwarding: ForwardingSettings { api.forwarding }
 
-    func connect(_ route: Router.Route, _ request: APIRequest, _ context: RequestContext) async throws(APIError)
-        -> APIResponse
-    {
+    func connect(_ route: Router.Route, _ request: APIRequest) async throws(APIError) -> APIResponse {
         let (target, query) = (context.target, context.query)
         let subresource = route.subresource?.name ?? ""
         let name = target.name ?? ""
         let namespace = target.namespace ?? ""
-        if ["attach", "exec", "portforward"].contains(subresource) {
-            // With a WebSocket, the method is GET, and the right to read a pod must not be enough.
-            var creation = target
-            creation.verb = "create"
-            try await api.permit(Attributes(of: creation, by: caller), context.slot)
-        }
+        try await authorizeTunnel()
         try await registry.confirmNewest()
         guard subresource != "log" else { return try await log(of: pod(name, namespace), LogOptions(query, pod: name)) }
         let path = ProxiedPath(request.path, isNamespaced: target.namespace != nil).rest.drop { $0 == "/" }
@@ -53,6 +47,21 @@ private struct NodeConnector {
         return response
     }
 
+    /// With a WebSocket, the method is GET, and the right to read a pod must not be enough.
+    private func authorizeTunnel() async throws(APIError) {
+        var creation: RequestTarget = context.target
+        guard ["attach", "exec", "portforward"].contains(creation.subresource ?? "") else { return }
+        creation.verb = "create"
+        try await api.permit(Attributes(of: creation, by: caller), context.slot)
+    }
+
+    /// The target that was just read may be in a new namespace of the same name, with another owner.
+    private func authorizeAgain() async throws(APIError) {
+        guard try registry.hasChanged(namespace: context.target.namespace, since: context.authorizedAt) else { return }
+        try await api.permit(Attributes(of: context.target, by: caller), context.slot)
+        try await authorizeTunnel()
+    }
+
     private func connected(
         to name: String, _ namespace: String, _ resource: String, _ subresource: String, _ request: APIRequest,
         _ query: QueryParameters
@@ -65,15 +74,16 @@ private struct NodeConnector {
             let asked = try ProxiedName(name, kind: "service")
             return try await proxy(request, to: registry.endpoint(ofService: asked, in: namespace), asked)
         case ("nodes", "proxy"): return try await proxy(request, toNode: ProxiedName(name, kind: "node"))
-        case ("pods", _): return try await tunnel(request, subresource, try pod(name, namespace), query)
+        case ("pods", _): return try await tunnel(request, subresource, pod(name, namespace), query)
         default: throw .unknownPath
         }
     }
 
-    private func pod(_ name: String, _ namespace: String) throws(APIError) -> CoreV1.Pod {
+    private func pod(_ name: String, _ namespace: String) async throws(APIError) -> CoreV1.Pod {
         guard let pod: CoreV1.Pod = try registry.find(namespace: namespace, name: name) else {
             throw .notFound(GroupResource(group: "", resource: "pods"), name)
         }
+        try await authorizeAgain()
         return pod
     }
 
@@ -171,6 +181,7 @@ private struct NodeConnector {
     private func proxy(
         _ request: APIRequest, to endpoint: PodEndpoint, _ asked: ProxiedName
     ) async throws(APIError) -> APIResponse {
+        try await authorizeAgain()
         // The certificate of a pod is not for its address.
         let tls = RemoteServer.TLS(name: endpoint.host, authorities: .any, identity: .none)
         let server = RemoteServer(

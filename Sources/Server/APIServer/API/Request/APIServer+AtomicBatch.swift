@@ -32,18 +32,19 @@ extension APIServer {
     /// - Parameter given: Nil unless the requests are part of one that has a place.
     func respond(toAtomic requests: [ObjectRequest], isDryRun: Bool, at given: RequestPlace?) async -> AtomicResponse {
         var place: RequestPlace? = given
-        for _ in 0..<Self.attemptsMax {
+        var attemptsLeft: Int = Self.attemptsMax
+        while attemptsLeft > 0 {
             let batch = AtomicBatch(over: registry.storage, registry.layout, isDryRun: isDryRun)
             defer { batch.end() }
-            if let response = await attempt(requests, in: batch, at: &place) { return response }
+            if let response = await attempt(requests, in: batch, at: &place, &attemptsLeft) { return response }
         }
         return .refused(index: nil, .overtaken)
     }
 
     /// Returns nil if others have changed the same objects meanwhile.
-    private func attempt(_ requests: [ObjectRequest], in batch: AtomicBatch, at place: inout RequestPlace?) async
-        -> AtomicResponse?
-    {
+    private func attempt(
+        _ requests: [ObjectRequest], in batch: AtomicBatch, at place: inout RequestPlace?, _ attemptsLeft: inout Int
+    ) async -> AtomicResponse? {
         var executed: [ExecutedRequest] = []
         var results = HeldResults(memory: responseMemory)
         defer { extendLifetime(results) }
@@ -51,6 +52,7 @@ extension APIServer {
             try await registry.confirmNewest()
             for (index, request) in requests.enumerated() {
                 if Task.isCancelled { throw .timeout() }
+                batch.begin(request: index)
                 let result = await execute(request, in: batch, at: place)
                 place = result.context.place
                 if case .failure(let error) = result.result {
@@ -62,17 +64,47 @@ extension APIServer {
                 try batch.checkSize()
                 try results.add(result)
             }
-            guard let revisions = try await batch.commit() else {
-                await refuse(executed, .overtaken)
-                return nil
+            while true {
+                if let revisions = try await batch.commit() {
+                    var responses: [ObjectResponse] = []
+                    for request in executed { responses.append(await response(to: request.stored(at: revisions))) }
+                    return .executed(responses)
+                }
+                attemptsLeft -= 1
+                guard attemptsLeft > 0, try await repeatOutdated(requests, of: batch, at: place, &executed, &results)
+                else { break }
             }
-            var responses: [ObjectResponse] = []
-            for request in executed { responses.append(await response(to: request.stored(at: revisions))) }
-            return .executed(responses)
+            await refuse(executed, .overtaken)
+            return nil
         } catch {
             await refuse(executed, error)
             return .refused(index: nil, error)
         }
+    }
+
+    /// Repeats only the requests that have left a busy object unchanged. The whole batch may never fit between two
+    /// renewals of a Lease.
+    ///
+    /// - Returns: Whether they still succeed and change nothing, so that the batch can be committed again.
+    private func repeatOutdated(
+        _ requests: [ObjectRequest], of batch: AtomicBatch, at place: RequestPlace?,
+        _ executed: inout [ExecutedRequest], _ results: inout HeldResults
+    ) async throws(APIError) -> Bool {
+        try await registry.confirmNewest()
+        let outdated: [Int] = try batch.outdatedRequests()
+        guard !outdated.isEmpty else { return false }
+        let repetition: AtomicBatch = AtomicBatch(over: registry.storage, registry.layout)
+        defer { repetition.end() }
+        for index in outdated {
+            if Task.isCancelled { throw .timeout() }
+            await refuse([executed[index]], .overtaken)
+            results.remove(executed[index])
+            repetition.begin(request: index)
+            executed[index] = await execute(requests[index], in: repetition, at: place)
+            guard case .success = executed[index].result else { return false }
+            try results.add(executed[index])
+        }
+        return try batch.adoptRevisions(of: repetition)
     }
 
     /// Ends requests that would have been executed, for the audit log and metrics.
@@ -93,6 +125,10 @@ private struct HeldResults {
     let memory: UserPool
     var bytes: Int = 0
     var share: UserPool.Share?
+
+    mutating func remove(_ request: ExecutedRequest) {
+        if case .success(.object(let object, _)) = request.result { bytes -= object.bytes.count }
+    }
 
     /// - Throws: 413 above the limit of a batch, and 429 above that of its user.
     mutating func add(_ request: ExecutedRequest) throws(APIError) {

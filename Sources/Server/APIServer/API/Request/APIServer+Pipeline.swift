@@ -32,7 +32,9 @@ extension APIServer {
                 let authorizedAt: Revision? = request.mayOutliveRights ? registry.storage.revision : nil
                 try await authorize(request)  // 403
                 switch try await decode(&request) {  // 4xx
-                case .other(let respond): return try await respond(&request)
+                case .other(let respond):
+                    request.authorizedAt = authorizedAt
+                    return try await respond(&request)
                 case .operation(var operation, let handler, let encode):
                     operation.authorizedAt = authorizedAt
                     let record: AuditRecord? = request.attach(to: &operation)

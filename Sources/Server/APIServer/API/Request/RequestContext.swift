@@ -2,6 +2,7 @@ import Authentication
 import Authorization
 import Crashes
 import Registry
+import StoreCore
 
 /// What is known of a request, over any protocol, on its way through ``APIServer/process(_:decode:)``.
 struct RequestContext: Sendable {
@@ -43,6 +44,8 @@ struct RequestContext: Sendable {
     var caller: UserInfo = UserInfo(name: "")
     /// Nil before the request is admitted or refused. The operations of an atomic batch share one.
     var place: RequestPlace?
+    /// As `Operation.authorizedAt`, for a request that has no operation.
+    var authorizedAt: Revision?
     /// Nil until its resource is known.
     var counted: RequestClass?
     /// Nil until it has an operation.
@@ -58,8 +61,10 @@ struct RequestContext: Sendable {
 
     var slot: (any RequestSlot)? { place?.slot }
 
-    /// Whether it is a client's change, whose permission may end with its namespace.
-    var mayOutliveRights: Bool { sender != nil && target.namespace != nil && method != "GET" }
+    /// Whether it is a client's change or may be a connection, whose permission may end with its namespace.
+    var mayOutliveRights: Bool {
+        sender != nil && target.namespace != nil && (method != "GET" || target.subresource != nil)
+    }
 
     /// Nil for a component, which has an activity of its own. Has no user during authentication.
     var activity: RequestActivity? {

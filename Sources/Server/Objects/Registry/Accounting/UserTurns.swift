@@ -11,6 +11,11 @@ package struct UserTurns<Job> {
 
     var isIdle: Bool { ledger.total == 0 }
 
+    /// Applies limits from now on, if they allow a user less than the current ones.
+    mutating func tighten(to limits: UserLedger.Limits) {
+        if limits.userMax < ledger.limits.userMax { ledger.limits = limits }
+    }
+
     /// Returns whether the job may run now. Otherwise ``end(for:)`` returns it later.
     package mutating func begin(_ job: Job, for account: UserAccount) -> Bool {
         if !turns.isEmpty, waiting[account.user]?.append(job) != nil { return false }

@@ -3,7 +3,7 @@ import Synchronization
 internal import Threads
 import Wire
 
-/// Makes bulk operations take turns at each webhook.
+/// Makes bulk operations take turns at each server of webhooks.
 ///
 /// One bulk write runs hundreds of operations at a time. Their calls would queue at the webhook until everybody's calls
 /// time out, and `failurePolicy: Ignore` would then admit everything.
@@ -19,9 +19,9 @@ final class WebhookTurns: Sendable {
 
     private typealias Waiter = AsyncStream<Void>.Continuation
 
-    /// The guaranteed calls keep a user whose calls hang from stopping the others.
-    private static let limits: UserLedger.Limits = UserLedger.Limits(
-        userMax: 32, tenantMax: 40, scarceFrom: 32, guaranteed: 2)
+    private static let callsMax: Int = 32
+    /// A shorter timeout allows proportionally fewer calls.
+    static let fullTimeoutSeconds: Int = 10
     /// What a waiting operation takes in addition to its object.
     private static let waiterBytes: Int = 8 << 10
 
@@ -30,13 +30,22 @@ final class WebhookTurns: Sendable {
     private let memory: UserPool = UserPool(
         UserLedger.Limits(userMax: 128 << 20, tenantMax: 192 << 20, scarceFrom: 256 << 20, guaranteed: 16 << 20))
 
+    /// The guaranteed calls keep a user whose calls hang from stopping the others.
+    private static func limits(timeoutSeconds: Int) -> UserLedger.Limits {
+        let calls: Int = callsMax * min(max(timeoutSeconds, 1), fullTimeoutSeconds) / fullTimeoutSeconds
+        return UserLedger.Limits(userMax: calls, tenantMax: calls + max(2, calls / 4), scarceFrom: calls, guaranteed: 2)
+    }
+
     /// Waits without the operation's seats. Returns nil at once for an operation that takes no turns.
+    ///
+    /// The shortest timeout sets the limit of a server until it is idle.
     ///
     /// - Parameter object: What stays in memory meanwhile.
     /// - Throws: 429 if the user's waiting operations take too much memory; 504 if the task is cancelled.
-    func wait(at webhook: String, for operation: Operation, holding object: Message? = nil) async throws(APIError)
-        -> Turn?
-    {
+    func wait(
+        at webhook: String, timeoutSeconds: Int = WebhookTurns.fullTimeoutSeconds, for operation: Operation,
+        holding object: Message? = nil
+    ) async throws(APIError) -> Turn? {
         guard operation.takesTurns else { return nil }
         let caller: UserAccount = UserAccount(operation.caller)
         let bytes: Int = Self.waiterBytes + Budget.suspended { object.map { ObjectCodec.bytes($0).count } ?? 0 }
@@ -45,7 +54,12 @@ final class WebhookTurns: Sendable {
         // An administrator's calls overrun a webhook as well.
         let account: UserAccount = UserAccount(user: caller.user, isExempt: false)
         let (grants, waiter) = AsyncStream.makeStream(of: Void.self)
-        if !webhooks.withLock({ $0[webhook, default: UserTurns(Self.limits)].begin(waiter, for: account) }) {
+        let limits: UserLedger.Limits = Self.limits(timeoutSeconds: timeoutSeconds)
+        let mayCall: Bool = webhooks.withLock { webhooks in
+            webhooks[webhook]?.tighten(to: limits)
+            return webhooks[webhook, default: UserTurns(limits)].begin(waiter, for: account)
+        }
+        if !mayCall {
             operation.slot?.pause()
             defer { operation.slot?.resume() }
             var isGranted: Bool = false

@@ -39,6 +39,8 @@ public struct Operation: Sendable {
     package var batch: AtomicBatch?
     /// The store's revision before a change was authorized; nil if the caller's rights depend on no namespace.
     package var authorizedAt: Revision?
+    /// What was authorized then; nil if it is this operation.
+    var authorizedAs: AuthorizedRequest?
     /// For a watch: how long its changes are held back, as a fault for tests.
     package var eventDelay: Duration = .zero
     /// Receives problems that are accepted.
@@ -90,6 +92,7 @@ public struct Operation: Sendable {
         part.audit = audit
         part.webhookTime = webhookTime
         part.warnings = warnings
+        part.keepAuthorization(of: self)
         return part
     }
 

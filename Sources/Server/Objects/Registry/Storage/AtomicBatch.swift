@@ -27,6 +27,16 @@ package final class AtomicBatch: Sendable {
         var expected: [[UInt8]: Revision] = [:]
         /// The keys of the containers that it tests.
         var containers: Set<[UInt8]> = []
+        /// The UIDs of the containers that it need not test, because it compares their revisions.
+        var comparedContainers: [[UInt8]: String] = [:]
+        /// The index of the request that is being executed.
+        var request: Int = 0
+        /// The requests that have named or written each object.
+        var readers: [[UInt8]: [Int]] = [:]
+        /// The requests that have written, or whose object the batch had changed. They cannot be repeated alone.
+        var dependentRequests: Set<Int> = []
+        /// Where the transaction has the first compare of each expected revision.
+        var compareIndexes: [[UInt8]: Int] = [:]
         var writeCount = 0
         /// Of all versions that it has written.
         var valueBytes: Int = 0
@@ -37,6 +47,7 @@ package final class AtomicBatch: Sendable {
         /// Two different revisions for one key make the transaction fail.
         mutating func expect(_ key: [UInt8], at revision: Revision) {
             guard expected.updateValue(revision, forKey: key) != revision else { return }
+            if compareIndexes[key] == nil { compareIndexes[key] = transaction.compares.count }
             transaction.compares.append(Compare(key, .equal, .modRevision(revision)))
         }
     }
@@ -114,7 +125,11 @@ extension AtomicBatch {
         let revision: Revision
         do throws(StoreError) { revision = try get(key)?.revision ?? .none } catch { throw APIError(store: error) }
         let outcome: Outcome = try await operation()
-        state.withLock { if $0.expected[key] == nil { $0.expect(key, at: revision) } }
+        state.withLock { state in
+            if state.expected[key] == nil { state.expect(key, at: revision) }
+            state.readers[key, default: []].append(state.request)
+            if state.entries[key] != nil { state.dependentRequests.insert(state.request) }
+        }
         return outcome
     }
 
@@ -225,6 +240,8 @@ extension AtomicBatch {
         }
         return state.withLock { state in
             state.writeCount += 1
+            state.readers[key, default: []].append(state.request)
+            state.dependentRequests.insert(state.request)
             state.valueBytes += value?.count ?? 0
             // Before the object: whoever has seen the object has seen its claims.
             for claim in companions.claims {
@@ -238,8 +255,11 @@ extension AtomicBatch {
             if state.written[layout.kindPrefix(of: key), default: []].insert(key).inserted {
                 state.expect(key, at: expected)
             }
-            for container in companions.containers where state.expected[container.key] == nil {
-                if state.containers.insert(container.key).inserted {
+            for container in companions.containers {
+                if state.expected[container.key] != nil {
+                    let first: String? = state.comparedContainers[container.key]
+                    state.comparedContainers[container.key] = first ?? container.uid
+                } else if state.containers.insert(container.key).inserted {
                     state.transaction.compares.append(container.compare)
                 }
             }
@@ -299,6 +319,53 @@ extension AtomicBatch {
             deletions.success[index] = .delete(.key(key))
         }
         return try await base.commit(deletions)
+    }
+}
+
+// MARK: Objects that are busy, but that the batch does not change
+
+extension AtomicBatch {
+    /// Has to be called before each request.
+    package func begin(request index: Int) { state.withLock { $0.request = index } }
+
+    /// Returns the requests whose objects others have changed, in order. Empty unless all can be repeated alone.
+    package func outdatedRequests() throws(APIError) -> [Int] {
+        let known: State = state.withLock { $0 }
+        var outdated: Set<Int> = []
+        for (key, revision) in known.expected {
+            let current: Revision = try stored(key)?.revision ?? Revision.none
+            if current != revision { outdated.formUnion(known.readers[key] ?? []) }
+        }
+        return outdated.isDisjoint(with: known.dependentRequests) ? outdated.sorted() : []
+    }
+
+    /// Expects the revisions at which the outdated requests have succeeded in another batch.
+    ///
+    /// - Returns: False if the whole batch has to run again.
+    package func adoptRevisions(of repetition: AtomicBatch) throws(APIError) -> Bool {
+        let repeated: State = repetition.state.withLock { $0 }
+        var known: State = state.withLock { $0 }
+        guard repeated.writeCount == 0 else { return false }
+        for (key, revision) in repeated.expected {
+            guard let index = known.compareIndexes[key], known.readers[key] == repeated.readers[key] else {
+                return false
+            }
+            // If this reads a later revision, the compare fails.
+            if let uid = known.comparedContainers[key] {
+                guard let entry = try stored(key), Registry.isOpenContainer(entry.value, Array(uid.utf8)) else {
+                    return false
+                }
+            }
+            known.expected[key] = revision
+            known.transaction.compares[index] = Compare(key, .equal, .modRevision(revision))
+        }
+        let adopted: State = known
+        state.withLock { $0 = adopted }
+        return true
+    }
+
+    private func stored(_ key: [UInt8]) throws(APIError) -> ObjectStorage.Entry? {
+        do throws(StoreError) { return try base.get(key) } catch { throw APIError(store: error) }
     }
 }
 

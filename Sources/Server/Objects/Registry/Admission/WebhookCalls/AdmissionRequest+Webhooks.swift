@@ -26,7 +26,8 @@ extension AdmissionRequest {
         if operation.takesTurns {
             let left: Duration = deadline - ContinuousClock.now
             do throws(APIError) {
-                turn = try await registry.outgoing.turns.wait(at: webhook.name, for: operation, holding: object)
+                turn = try await registry.outgoing.turns.wait(
+                    at: webhook.place.server, timeoutSeconds: webhook.timeoutSeconds, for: operation, holding: object)
             } catch { throw .notAsked(error) }
             deadline = ContinuousClock.now + left
         }

@@ -48,6 +48,15 @@ struct Webhook: Sendable {
 }
 
 extension Webhook.Place {
+    /// The same for all webhooks at one port of a service or host.
+    var server: String {
+        switch self {
+        case .url(let text): WebhookURL(text).map { "\($0.host.lowercased()):\($0.port)" } ?? text
+        case .service(let namespace, let name, let port, _): "\(name).\(namespace).svc:\(port)"
+        case .none: "a webhook without an address"
+        }
+    }
+
     init(_ client: AdmissionregistrationV1.WebhookClientConfig) {
         if let service = client.service {
             self = .service(
