@@ -103,6 +103,7 @@ struct QuotaWaitQueueTests {
     @Test("gives the room of a Job that has enough pods away after five seconds")
     mutating func lastTasks() {
         refuse("job-b", cpu: 1, created: 1, since: -100)
+        demands["job-a"] = .met
         free(1, of: "job-a")
         #expect(call(free: 1, now: 4) == [])
         #expect(call(free: 1, now: 5) == ["job-b"])
@@ -144,6 +145,15 @@ struct QuotaWaitQueueTests {
         #expect(limit(of: "job", free: 4) == 0)
         #expect(call(free: 4) == ["web"])
         _ = queue.leave("web")
+        #expect(call(free: 2) == ["job"])
+    }
+
+    @Test("holds no Job back for an owner that may not use the room yet")
+    mutating func blockedOwner() {
+        refuse("web", cpu: 2, created: 1, since: -60)
+        refuse("job", cpu: 1, created: 2)
+        free(1, of: "deleted")
+        #expect(limit(of: "job", free: 2) == 1)
         #expect(call(free: 2) == ["job"])
     }
 

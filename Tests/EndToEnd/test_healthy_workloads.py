@@ -191,12 +191,24 @@ def test_a_job_keeps_its_only_pod_from_task_to_task(space):
     space.create("jobs", "steps", BATCH, completions=5, template=pod)
     eventually(lambda: space.pods("web"))
     space.create("jobs", "batch", BATCH, template=template("batch", {"run-duration": "1h"}, restartPolicy="Never"))
-    eventually(lambda: space.events("FailedCreate"))
+    space.workload("replicasets", "growing", template("growing"))
+    eventually(lambda: len({event["involvedObject"]["name"] for event in space.events("FailedCreate")}) == 2)
     for _ in range(5):
         [task] = eventually(lambda: space.get("pods?fieldSelector=status.phase%3DPending")["items"])
-        assert not space.pods("batch")
+        assert not space.pods("batch") + space.pods("growing")
         space.change(f"pods/{task['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
-    eventually(lambda: space.pods("batch"))
+    eventually(lambda: space.pods("growing"))
+
+
+def test_a_job_that_is_resumed_finds_its_room(space):
+    space.create("jobs", "web", BATCH, template=template("web", {"run-duration": "1h"}, restartPolicy="Never"))
+    fill_quota(space, 1)
+    time.sleep(15)
+    space.change("jobs/web", lambda it: it["spec"].update(suspend=True), BATCH)
+    eventually(lambda: not space.pods("web"))
+    space.change("jobs/web", lambda it: it["spec"].update(suspend=False), BATCH)
+    eventually(lambda: len(space.pods("batch")) > 2 or space.ready("web"))
+    assert len(space.pods("batch")) == 2
 
 
 def test_a_rollback_to_no_number_is_removed(space):

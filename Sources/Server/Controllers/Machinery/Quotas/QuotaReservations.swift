@@ -65,8 +65,8 @@ struct QuotaReservations: Sendable {
         var others: [Usage] = []
         for (other, all) in freed where other != waiter.workload {
             let least: Duration = demands[other] == .lacking ? Self.holdMax : Self.holdMin
-            others += all.filter { now - $0.time < max(least, other.isJob ? .zero : $0.time - waiter.since) }.map(
-                \.usage)
+            let since: Duration = demands[other] == .met ? now : waiter.since
+            others += all.filter { now - $0.time < max(least, $0.time - since) }.map(\.usage)
         }
         var part: QuotaRoom = room
         for (resource, free) in room.amounts {

@@ -51,10 +51,9 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
         var free: QuotaRoom = room
         let fitting = waiters.filter { room.fits($0.value.need) }.sorted { order($0.value) < order($1.value) }
         // Jobs wait until the others have taken all that they need.
-        let orderMax: Int = fitting.allSatisfy(\.value.workload.isJob) ? 2 : 1
+        let orderMax: Int = fitting.contains { !$0.value.workload.isJob && fits($0.value, room, now) } ? 1 : 2
         let owners: [Owner] = fitting.prefix { order($0.value).0 <= orderMax }.compactMap { owner, waiter in
-            free.fits(waiter.need) && reservations.part(of: free, for: waiter, now: now).fits(waiter.need)
-                && free.take(waiter.need) ? owner : nil
+            fits(waiter, free, now) && free.take(waiter.need) ? owner : nil
         }
         let new: [Owner] = owners.filter { called[$0] == nil }
         for owner in new { called[owner] = room.revision }
@@ -68,8 +67,12 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
         guard !ahead.isEmpty || !reservations.isEmpty else { return nil }
         let all: QuotaRoom = room()
         var own: QuotaRoom = reservations.part(of: all, for: waiter, now: now)
-        if ahead.contains(where: { all.fits($0.need) }) { own.amounts = own.amounts.mapValues { _ in .zero } }
+        if ahead.contains(where: { fits($0, all, now) }) { own.amounts = own.amounts.mapValues { _ in .zero } }
         return waiter.need.amounts.keys.allSatisfy { own.amounts[$0] == all.amounts[$0] } ? nil : own
+    }
+
+    private func fits(_ waiter: Waiter, _ room: QuotaRoom, _ now: Duration) -> Bool {
+        room.fits(waiter.need) && reservations.part(of: room, for: waiter, now: now).fits(waiter.need)
     }
 
     private func isReplacing(_ waiter: Waiter) -> Bool { reservations.has(waiter.workload) }

@@ -109,13 +109,12 @@ final class QuotaWaitQueues: Sendable {
         }
     }
 
-    /// The room of a task that has succeeded is kept only from Jobs: from those with pods, or from all if it was the only one.
+    /// A sequential Job keeps the room of a task that has succeeded. Others keep it only from Jobs that have pods.
     private func keepsRoom(_ workload: WorkloadKey, of ended: Message?, in queue: Queue) -> Bool {
         let pod: CoreV1.Pod? = ended.flatMap(CoreV1.Pod.init)
         guard pod?.status.phase == "Succeeded", pod?.spec.restartPolicy != "Always" else { return true }
-        let job: BatchV1.Job? = workload.job(informers)
-        let activeMin: Int = job.map { $0.status.active <= 1 && $0.spec.completions ?? 0 > 1 } == true ? 0 : 1
-        return queue.waiters.values.allSatisfy { $0.workload.job(informers)?.status.active ?? -1 >= activeMin }
+        if let job = workload.job(informers)?.spec, job.parallelism == 1, job.completions ?? 0 > 1 { return true }
+        return queue.waiters.values.allSatisfy { $0.workload.job(informers)?.status.active ?? 0 > 0 }
     }
 
     /// Changes a queue that exists. If `body` returns true, reviews it soon, and returns its length.

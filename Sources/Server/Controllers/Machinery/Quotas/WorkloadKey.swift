@@ -5,8 +5,8 @@ import Wire
 /// The object that wants pods replaced: their controller, or that of their ReplicaSet. The custom resources and bare
 /// pods of a namespace count as one workload, because many of them live only as long as one pod.
 struct WorkloadKey: Hashable, Sendable {
-    /// Whether it will create more pods. One that is gone or has enough may be recreated or scaled up again.
-    enum Demand: Sendable { case lacking, unknown, over }
+    /// Whether it will create more pods. That is unknown if it may be recreated, resumed or scaled up again.
+    enum Demand: Sendable { case lacking, met, unknown, over }
 
     /// Nil for custom resources and bare pods.
     let type: MessageType?
@@ -33,17 +33,16 @@ extension WorkloadKey {
     func job(_ informers: InformerSet) -> BatchV1.Job? { object(informers).flatMap(BatchV1.Job.init) }
 
     func demand(_ informers: InformerSet) -> Demand {
-        guard let object = object(informers), !object.objectMeta.isBeingDeleted else { return isJob ? .over : .unknown }
-        if let job = BatchV1.Job(object), job.isFinished || job.isSuspended { return .over }
-        return Self.lacksPods(object) ? .lacking : .unknown
+        guard let object = object(informers), !object.objectMeta.isBeingDeleted else { return .unknown }
+        guard let job = BatchV1.Job(object) else { return Self.lacksPods(object) ? .lacking : .unknown }
+        if job.isFinished || job.isSuspended { return job.isFinished ? .over : .unknown }
+        let tasks: Int = job.spec.completions.map { $0 - job.status.succeeded } ?? (job.status.succeeded > 0 ? 0 : .max)
+        return job.status.active < min(job.spec.parallelism ?? 1, tasks) ? .lacking : .met
     }
 
     /// Other kinds ask for a replacement as soon as a pod is deleted.
     private static func lacksPods(_ object: Message) -> Bool {
         if let set = AppsV1.Deployment(object) { return set.status.updatedReplicas < set.spec.replicas ?? 1 }
-        if let set = AppsV1.StatefulSet(object) { return set.status.replicas < set.spec.replicas ?? 1 }
-        guard let job = BatchV1.Job(object), case let done = job.status.succeeded else { return false }
-        let tasks: Int = job.spec.completions.map { $0 - done } ?? (done > 0 ? 0 : .max)
-        return job.status.active < min(job.spec.parallelism ?? 1, tasks)
+        return AppsV1.StatefulSet(object).map { $0.status.replicas < $0.spec.replicas ?? 1 } ?? false
     }
 }
