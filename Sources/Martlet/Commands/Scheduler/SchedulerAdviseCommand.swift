@@ -26,8 +26,8 @@ extension SchedulerCommand {
 
                 Without access to the cluster, use a dump:
 
-                    kubectl get \(ClusterObjects.dumpResources) \\
-                        -A -o json > cluster.json
+                    kubectl get -A -o json > cluster.json \\
+                     \(ClusterObjects.dumpResources)
                     martlet scheduler advise --from cluster.json
                 """)
         private static let shippedStrategies = ["bin-packing", "spread", "affinity"]
