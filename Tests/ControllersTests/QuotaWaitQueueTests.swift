@@ -150,11 +150,18 @@ struct QuotaWaitQueueTests {
 
     @Test("holds no Job back for an owner that may not use the room yet")
     mutating func blockedOwner() {
-        refuse("web", cpu: 2, created: 1, since: -60)
+        refuse("web", cpu: 2, created: 1, since: -50)
         refuse("job", cpu: 1, created: 2)
         free(1, of: "deleted")
         #expect(limit(of: "job", free: 2) == 1)
         #expect(call(free: 2) == ["job"])
+    }
+
+    @Test("serves an older Job before an owner that has waited for a minute", arguments: [(59, "web"), (60, "job")])
+    mutating func longWait(now: Int, first: String) {
+        refuse("job", cpu: 1, created: 1)
+        refuse("web", cpu: 1, created: 2)
+        #expect(call(free: 1, now: now) == [first])
     }
 
     @Test("leaves each workload its own room if another has lost its part")

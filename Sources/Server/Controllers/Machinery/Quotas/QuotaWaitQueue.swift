@@ -1,8 +1,8 @@
 import APIClient
 import Wire
 
-/// The owners that wait for room in the quotas of one namespace. Those that replace pods are called first, and Jobs
-/// last; otherwise the oldest that fit. Has no lock or clock.
+/// The owners that wait for room in the quotas of one namespace. Those that replace pods are called first, then
+/// newcomers other than Jobs; otherwise the oldest that fit. Has no lock or clock.
 struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
     struct Waiter: Sendable {
         var need: QuotaShortage
@@ -45,13 +45,11 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
         podsRevision = max(podsRevision, room.revision)
         podsLagSince = nil
         if let outdated, outdated.revision == room.revision, now < outdated.until { return ([], outdated.until - now) }
-        func order(_ waiter: Waiter) -> (Int, Timestamp, Duration) {
-            (isReplacing(waiter) ? 0 : waiter.workload.isJob ? 2 : 1, waiter.rank.created, waiter.rank.arrival)
-        }
         var free: QuotaRoom = room
+        func order(_ w: Waiter) -> (Int, Timestamp, Duration) { (priority(w, now), w.rank.created, w.rank.arrival) }
         let fitting = waiters.filter { room.fits($0.value.need) }.sorted { order($0.value) < order($1.value) }
-        // Jobs wait until the others have taken all that they need.
-        let orderMax: Int = fitting.contains { !$0.value.workload.isJob && fits($0.value, room, now) } ? 1 : 2
+        // The last wait until the others have taken all that they need.
+        let orderMax: Int = fitting.contains { priority($0.value, now) < 2 && fits($0.value, room, now) } ? 1 : 2
         let owners: [Owner] = fitting.prefix { order($0.value).0 <= orderMax }.compactMap { owner, waiter in
             fits(waiter, free, now) && free.take(waiter.need) ? owner : nil
         }
@@ -62,8 +60,7 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
 
     /// Returns the room that an owner may use when something else has woken it; nil if only the quota limits it.
     func limit(for waiter: Waiter, now: Duration, room: () -> QuotaRoom) -> QuotaRoom? {
-        let isLast: Bool = waiter.workload.isJob && !isReplacing(waiter)
-        let ahead: [Waiter] = isLast ? waiters.values.filter { !$0.workload.isJob } : []
+        let ahead: [Waiter] = priority(waiter, now) == 2 ? waiters.values.filter { priority($0, now) < 2 } : []
         guard !ahead.isEmpty || !reservations.isEmpty else { return nil }
         let all: QuotaRoom = room()
         var own: QuotaRoom = reservations.part(of: all, for: waiter, now: now)
@@ -75,5 +72,8 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
         room.fits(waiter.need) && reservations.part(of: room, for: waiter, now: now).fits(waiter.need)
     }
 
-    private func isReplacing(_ waiter: Waiter) -> Bool { reservations.has(waiter.workload) }
+    /// On Kubernetes, other kinds retry more often than a Job during their first minute, and less often afterwards.
+    private func priority(_ waiter: Waiter, _ now: Duration) -> Int {
+        reservations.has(waiter.workload) ? 0 : !waiter.workload.isJob && now - waiter.since < .seconds(60) ? 1 : 2
+    }
 }
