@@ -156,7 +156,8 @@ def resizing_beside_job(site: Site, chance: random.Random) -> Rounds:
     site.deploy("deployments", template, replicas=4, strategy={"type": "Recreate"})
     yield from let_job_wait(site, chance, 4)
     cpu = chance.choice([5, 20])
-    site.patch("deployments", "app", spec={"replicas": 40 // cpu, "template": {"spec": {"containers": containers(cpu)}}})
+    template = {"spec": {"containers": containers(cpu)}}
+    site.patch("deployments", "app", spec={"replicas": 40 // cpu, "template": template})
     yield from rest(site)
 
 
