@@ -68,7 +68,8 @@ struct FirewallTable: Sendable {
     /// Returns nil unless the output has the whole table. For one with native nftables rules, it has only a comment.
     init?(name: String, saved: [String]) {
         let lines: [String] = saved.filter { !$0.hasPrefix("#") }
-        guard lines.first == "*\(name)", lines.last == "COMMIT",
+        guard let first = lines.first, first.utf8.elementsEqual("*\(name)".utf8),
+            let last = lines.last, last.utf8.elementsEqual("COMMIT".utf8),
             lines.dropFirst().dropLast().allSatisfy({ $0.hasPrefix(":") || $0.hasPrefix("-A ") })
         else { return nil }
         self.init(name: name, lines: lines)
