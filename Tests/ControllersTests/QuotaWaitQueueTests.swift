@@ -164,6 +164,14 @@ struct QuotaWaitQueueTests {
         #expect(call(free: 1, now: now) == [first])
     }
 
+    @Test("lets no retry take unseen room while pods are ending")
+    mutating func blindRetry() {
+        refuse("job", cpu: 1, created: 1)
+        #expect(limit(of: "job", free: 0) == nil)
+        queue.busyUntil = .seconds(1)
+        #expect(limit(of: "job", free: 0) == 0)
+    }
+
     @Test("leaves each workload its own room if another has lost its part")
     mutating func overbooked() {
         refuse("a", cpu: 1, created: 1)

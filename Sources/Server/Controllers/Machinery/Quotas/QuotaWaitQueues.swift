@@ -104,6 +104,7 @@ final class QuotaWaitQueues: Sendable {
                 queue.reservations.replace(usage(of: pod), in: workload, at: revision)
             } else if event.old != nil, !queue.waiters.isEmpty, keepsRoom(workload, of: event.new, in: queue) {
                 queue.reservations.free(usage(of: pod), of: workload, at: time.uptime)
+                queue.busyUntil = time.uptime + Retry.pauseMax
             }
             return true
         }
