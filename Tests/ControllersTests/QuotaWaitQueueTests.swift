@@ -41,7 +41,7 @@ struct QuotaWaitQueueTests {
     }
 
     func limit(of owner: String, free: Int) -> SaturatingInt? {
-        queue.waiters[owner].flatMap { queue.limit(for: $0, now: .zero) { room(free) } }?.amounts[Self.cpu]?.units
+        queue.waiters[owner].map { queue.limit(for: $0, in: room(free), now: .zero) }?.amounts[Self.cpu]?.units
     }
 
     @Test("calls the oldest owners that fit, and keeps their room")
@@ -138,9 +138,9 @@ struct QuotaWaitQueueTests {
     @Test("serves Jobs last, also when something else wakes them")
     mutating func jobsLast() {
         refuse("job", cpu: 1, created: 1)
-        #expect(limit(of: "job", free: 1) == nil)
+        #expect(limit(of: "job", free: 1) == 1)
         refuse("web", cpu: 2, created: 2)
-        #expect(limit(of: "job", free: 1) == nil)
+        #expect(limit(of: "job", free: 1) == 1)
         #expect(limit(of: "job", free: 2) == 0)
         #expect(limit(of: "job", free: 4) == 0)
         #expect(call(free: 4) == ["web"])
@@ -164,11 +164,9 @@ struct QuotaWaitQueueTests {
         #expect(call(free: 1, now: now) == [first])
     }
 
-    @Test("lets no retry take unseen room while pods are ending")
+    @Test("lets no retry take unseen room")
     mutating func blindRetry() {
         refuse("job", cpu: 1, created: 1)
-        #expect(limit(of: "job", free: 0) == nil)
-        queue.busyUntil = .seconds(1)
         #expect(limit(of: "job", free: 0) == 0)
     }
 

@@ -257,6 +257,20 @@ def test_a_changed_limit_range_wakes_all_that_wait(space):
     eventually(lambda: space.ready("web"))
 
 
+def test_a_changed_limit_range_applies_while_pods_keep_ending(space):
+    space.quota({"requests.cpu": "1"})
+    space.create("limitranges", "defaults", limits=[{"type": "Container", "defaultRequest": {"cpu": "2"}}])
+    task = template("batch", {"run-duration": "1s"}, restartPolicy="Never")
+    task["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "500m"}}
+    space.workload("replicasets", "web")
+    eventually(lambda: space.get("replicasets/web", APPS)["status"]["conditions"])
+    space.create("jobs", "batch", BATCH, completions=10000, template=task)
+    eventually(lambda: space.get("jobs/batch", BATCH)["status"]["succeeded"])
+    space.change("limitranges/defaults", lambda it: it["spec"]["limits"][0].update(defaultRequest={"cpu": "100m"}))
+    eventually(lambda: space.ready("web"))
+    space.call("DELETE", "jobs/batch", {"propagationPolicy": "Background"}, BATCH)
+
+
 def test_a_warm_pool_is_no_loop(space):
     space.workload("replicasets", "pool", template("pool", {"start-delay": "500ms"}), replicas=3)
     for _ in range(60):

@@ -65,13 +65,14 @@ final class Attempt: Sendable {
         return !state.withLock { $0.allowance.take(object, bytes: bytes) }
     }
 
-    /// Throws a quota's refusal if a pod would take room that is reserved for others.
-    func takeRoom(for object: Message) throws(APIError) {
-        let isReserved: Bool = state.withLock { results in
-            guard let need = results.allowance.quota?.need, object.type === CoreV1.Pod.messageType else { return false }
-            return results.allowance.quota?.room.take(need) == false
-        }
-        if isReserved { throw Self.reserved }
+    /// Throws a quota's refusal if a pod would take room that is reserved for others. A dry run shows whether it needs less by now.
+    func takeRoom(for object: Message, dryRun: () async throws(APIError) -> Message) async throws(APIError) {
+        guard object.type === CoreV1.Pod.messageType, let quota = results.allowance.quota else { return }
+        if state.withLock({ $0.allowance.quota?.room.take(quota.need) }) == true { return }
+        let used: QuotaReservations.Usage = quota.usage(try await dryRun())
+        let need = QuotaShortage(amounts: used.filter { quota.need.amounts[$0.key] != nil && $0.value.sign > 0 })
+        note { $0.allowance.quota?.need = need }
+        if state.withLock({ $0.allowance.quota?.room.take(need) }) == false { throw Self.reserved }
     }
 
     /// Records creations that the informers show.

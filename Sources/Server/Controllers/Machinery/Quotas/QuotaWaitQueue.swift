@@ -18,8 +18,6 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
     var reservations: QuotaReservations = QuotaReservations()
     /// The reservations reflect the pods up to this revision. It is unknown whose room a newer quota shows.
     var podsRevision: ResourceVersion = ResourceVersion(0)
-    /// Until then, pods may be ending unseen, so a retry must not take room that the informers do not show.
-    var busyUntil: Duration = .zero
     private(set) var podsLagSince: Duration?
     private(set) var waiters: [Owner: Waiter] = [:]
     /// Their room is kept until they leave or are refused. Each has the revision of the quota that it seemed to fit.
@@ -60,15 +58,13 @@ struct QuotaWaitQueue<Owner: Hashable & Sendable>: Sendable {
         return (new, reservations.isEmpty ? nil : QuotaReservations.reviewPeriod)
     }
 
-    /// Returns the room that an owner may use when something else has woken it; nil if only the quota limits it.
-    func limit(for waiter: Waiter, now: Duration, room: () -> QuotaRoom) -> QuotaRoom? {
+    /// Returns the room that an owner may use when something else has woken it. What the informers do not show yet may
+    /// be another workload's.
+    func limit(for waiter: Waiter, in room: QuotaRoom, now: Duration) -> QuotaRoom {
         let ahead: [Waiter] = priority(waiter, now) == 2 ? waiters.values.filter { priority($0, now) < 2 } : []
-        guard !ahead.isEmpty || !reservations.isEmpty || now < busyUntil else { return nil }
-        let all: QuotaRoom = room()
-        var own: QuotaRoom = reservations.part(of: all, for: waiter, now: now)
-        if ahead.contains(where: { fits($0, all, now) }) { own.amounts = own.amounts.mapValues { _ in .zero } }
-        return now >= busyUntil && waiter.need.amounts.keys.allSatisfy { own.amounts[$0] == all.amounts[$0] }
-            ? nil : own
+        var own: QuotaRoom = reservations.part(of: room, for: waiter, now: now)
+        if ahead.contains(where: { fits($0, room, now) }) { own.amounts = own.amounts.mapValues { _ in .zero } }
+        return own
     }
 
     private func fits(_ waiter: Waiter, _ room: QuotaRoom, _ now: Duration) -> Bool {

@@ -57,12 +57,11 @@ final class QuotaWaitQueues: Sendable {
         }
     }
 
-    /// Returns what a waiting owner needs and the room that it may use; nil if only the quota limits it.
-    func limit(for owner: Owner) -> (need: QuotaShortage, room: QuotaRoom)? {
-        guard let queue = queues.withLock({ $0[owner.key.namespace] }), let waiter = queue.waiters[owner] else {
-            return nil
-        }
-        return queue.limit(for: waiter, now: time.uptime) { room(in: owner.key.namespace) }.map { (waiter.need, $0) }
+    /// Returns nil unless the owner waits.
+    func limit(for owner: Owner) -> CreationAllowance.Quota? {
+        let queue: Queue? = queues.withLock { $0[owner.key.namespace] }
+        guard let queue, let waiter = queue.waiters[owner] else { return nil }
+        return (waiter.need, queue.limit(for: waiter, in: room(in: owner.key.namespace), now: time.uptime), usage)
     }
 
     /// Runs until the task is cancelled.
@@ -104,7 +103,6 @@ final class QuotaWaitQueues: Sendable {
                 queue.reservations.replace(usage(of: pod), in: workload, at: revision)
             } else if event.old != nil, !queue.waiters.isEmpty, keepsRoom(workload, of: event.new, in: queue) {
                 queue.reservations.free(usage(of: pod), of: workload, at: time.uptime)
-                queue.busyUntil = time.uptime + Retry.pauseMax
             }
             return true
         }
@@ -113,6 +111,7 @@ final class QuotaWaitQueues: Sendable {
     /// A sequential Job keeps the room of a task that has succeeded. Others keep it only from Jobs that have pods.
     private func keepsRoom(_ workload: WorkloadKey, of ended: Message?, in queue: Queue) -> Bool {
         let pod: CoreV1.Pod? = ended.flatMap(CoreV1.Pod.init)
+        if let pod, pod.metadata.controllerReference == nil, !pod.metadata.isBeingDeleted { return false }
         guard pod?.status.phase == "Succeeded", pod?.spec.restartPolicy != "Always" else { return true }
         if let job = workload.job(informers)?.spec, job.parallelism == 1, job.completions ?? 0 > 1 { return true }
         return queue.waiters.values.allSatisfy { $0.workload.job(informers)?.status.active ?? 0 > 0 }
