@@ -325,7 +325,7 @@ class Copy:
             START_DELAY: "1h" if workload.is_broken else f"{workload.start_seconds}s",
             TERMINATION_DELAY: f"{workload.termination_seconds}s",
         }
-        spec = self.pod_spec(POD_MILLICORES)
+        spec = self.pod_spec(POD_MILLICORES) | {"terminationGracePeriodSeconds": workload.grace_seconds}
         if workload.kind == JOB:
             annotations["simulated.martlet.dev/run-duration"] = "1h"
             spec["restartPolicy"] = "Never"

@@ -28,6 +28,7 @@ class Workload:
     nodes: list[int]
     start_seconds: int
     termination_seconds: int = 0
+    grace_seconds: int = 30
     strategy: Literal["surge", "no-surge", "recreate"] = "surge"
     is_ordered: bool = False
     has_empty_dir: bool = False
@@ -162,7 +163,13 @@ def generate_with_timeout(seed: int) -> Story:
         Workload("cheap", DEPLOYMENT, [1, 2, 2], 1, has_lowest_deletion_cost=True),
         database([1, 2, 3], dice),
     ]
-    return with_workloads(story, [one for one in choices if dice.chance(75)])
+    chosen = [one for one in choices if dice.chance(75)]
+    if dice.chance(75):
+        nodes = [1] * dice.randint(4, 6) + [2, 3]
+        chosen.append(Workload("rounds", DEPLOYMENT, nodes, 3, strategy="no-surge", budget={"maxUnavailable": 2}))
+    for one in chosen:
+        one.grace_seconds = dice.choice([5, 30, 30, 600])
+    return with_workloads(story, chosen)
 
 
 def generate_for_rebalancing(seed: int) -> Story:

@@ -65,6 +65,13 @@ struct TimeoutTests {
         #expect(!command.hasSucceeded && world.removals == 0 && command.plan?.conditions.count == 1)
     }
 
+    @Test("reserves the waits that a budget causes", arguments: [(1, false, 235), (1, true, 205), (5, false, 0)])
+    func budget(count: Int, includesEnding: Bool, evictsAfter: Int) {
+        let waits = PodDeadline.BudgetWaits(count: count, start: .seconds(60), includesEnding: includesEnding)
+        let deadline = PodDeadline(timeout: .seconds(600), graceSeconds: 30, rounds: 6, waits: waits)
+        #expect(deadline.evictsAfter == .seconds(evictsAfter))
+    }
+
     @Test(
         "reserves the grace periods",
         arguments: [(600, 30, 1, 30, 300), (60, 30, 1, 12, 25), (300, 30, 4, 20, 150), (100, Int.max, 2, 5, 10)])

@@ -137,6 +137,17 @@ import Testing
         if Seeds.areOwn { #expect(counts[1] * 20 < counts[0], "\(counts)") }
     }
 
+    @Test func ignoresTheLoadAfterARestart() {
+        for seed in Seeds.of(1...10) {
+            var cluster = Cluster(seed: seed)
+            _ = cluster.run(balancing: true)
+            cluster.contents.pods[0].mobility.restartedAtSeconds = cluster.contents.nowSeconds
+            let usual = cluster.run(balancing: true, seconds: 0).moves
+            cluster.usage[cluster.contents.pods[0].name, default: .zero].x += 3000
+            #expect(cluster.run(balancing: true).moves == usual, "seed \(seed)")
+        }
+    }
+
     @Test func andPackingComeToRestTogether() {
         for seed in Seeds.of(1...100) {
             var cluster = Cluster(seed: seed)

@@ -38,6 +38,7 @@ extension CommandRun {
     mutating func setDeadlines(of pods: [CoreV1.Pod], _ drain: MoveSettings.Drain) async {
         guard let timeout = settings.timeout else { return }
         let workloads: [String: [MoveReport.Pod]] = Dictionary(grouping: report.pods) { $0.owner ?? $0.uid }
+        let waits: [String: PodDeadline.BudgetWaits] = await budgetWaits(of: pods, timeout: timeout)
         for object in pods {
             let move: PodMove = PodMove(leaving: object)
             guard let pod = await rebalancer.ask({ LeavingPod(move, after: [:], in: $0, $1) }) else { return }
@@ -47,7 +48,8 @@ extension CommandRun {
             let deadline: PodDeadline = PodDeadline(
                 timeout: timeout,
                 graceSeconds: drain.gracePeriodSeconds ?? object.spec.terminationGracePeriodSeconds ?? 30,
-                rounds: (entries.count - 1) / (areParallel ? pod.controller?.surgesMax ?? 1 : 1) + 1)
+                rounds: (entries.count - 1) / (areParallel ? pod.controller?.surgesMax ?? 1 : 1) + 1,
+                waits: waits[move.uid] ?? PodDeadline.BudgetWaits())
             cluster.request.deadlines[move.uid] = deadline
             guard pod.isServing else { continue }
             let least: (probation: Duration, evictsAfter: Duration) = report.haste ?? (settings.probation, timeout)
@@ -55,6 +57,24 @@ extension CommandRun {
                 deadline.probation(least.probation, after: .zero), min(least.evictsAfter, deadline.evictsAfter)
             )
         }
+    }
+
+    /// By the UID of the pod.
+    private func budgetWaits(of pods: [CoreV1.Pod], timeout: Duration) async -> [String: PodDeadline.BudgetWaits] {
+        var found: [String: PodDeadline.BudgetWaits] = [:]
+        for budget in await rebalancer.ask({ engine, _ in engine.budgets(delaying: pods.map(\.name)) }) ?? [] {
+            let selected: [CoreV1.Pod] = pods.filter { budget.uids.contains($0.metadata.uid) }
+            let starts: [Duration] = selected.compactMap { pod in
+                pod.status.startTime.flatMap { start in pod.trueReadyCondition?.lastTransitionTime.map { $0 - start } }
+            }
+            // A longer time shows a later change of readiness, or a start that no drain could wait for.
+            let waits: PodDeadline.BudgetWaits = PodDeadline.BudgetWaits(
+                count: (budget.uids.count - 1) / max(1, budget.allowed),
+                start: starts.filter { $0 < timeout }.reduce(.zero, max),
+                includesEnding: selected.contains { $0.metadata.controllerReference?.kind != "ReplicaSet" })
+            for uid in budget.uids { found[uid] = waits }
+        }
+        return found
     }
 
     /// Includes the pods that have come between the plan and the cordon. They leave within the accepted downtime.

@@ -44,6 +44,15 @@ extension CommandRun {
         try await addRest(of: drain, &departures)
         await addVictims(after: departures)
         await addSwitchovers()
+        await addExhaustedBudgets()
+    }
+
+    private mutating func addExhaustedBudgets() async {
+        let evicted: [PodName] = report.pods.filter { $0.way == .eviction }.map(\.name)
+        let budgets = await rebalancer.ask { engine, _ in engine.budgets(delaying: evicted) } ?? []
+        report.conditions += budgets.filter { $0.allowed == 0 }.map {
+            "whether the PodDisruptionBudget \($0.name), which allows no eviction now, will allow one; if not, its pods stay"
+        }.sorted()
     }
 
     /// A cordon can make an operator swap the roles of two pods, and with them the Service that the drain interrupts.

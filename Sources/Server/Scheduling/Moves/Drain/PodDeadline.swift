@@ -2,6 +2,15 @@
 ///
 /// How long a pod takes to end is not known in advance, so its whole grace period is reserved.
 struct PodDeadline: Equatable, Sendable {
+    /// How often a disruption budget makes evictions wait for replacements, as it does for `kubectl drain`.
+    struct BudgetWaits {
+        var count: Int = 0
+        /// How long the old pods took to become ready.
+        var start: Duration = .zero
+        /// Whether a replacement starts only after its pod has ended.
+        var includesEnding: Bool = false
+    }
+
     /// For the requests around an eviction, and for the kubelet to report the end.
     private static let margin: Duration = .seconds(5)
 
@@ -14,13 +23,14 @@ struct PodDeadline: Equatable, Sendable {
     private let probationEnd: Duration
 
     /// - Parameter rounds: How many moves of its workload follow each other.
-    init(timeout: Duration, graceSeconds: Int, rounds: Int) {
+    init(timeout: Duration, graceSeconds: Int, rounds: Int, waits: BudgetWaits = BudgetWaits()) {
         let ending: Duration = .seconds(max(0, Int32(clamping: graceSeconds))) + Self.margin
         let count: Int = max(1, rounds)
         // Most pods end long before their grace period, so a replacement gets some time in any case.
         let least: Duration = timeout / 10
         probationEnd = max(least, timeout - ending)
-        evictsAfter = min(timeout / 2, probationEnd)
+        let wait: Duration = waits.start + (waits.includesEnding ? ending : Self.margin)
+        evictsAfter = max(.zero, min(timeout / 2, probationEnd) - wait * waits.count)
         probationMin = least / count
         probationMax = max(least, (timeout - ending * count) / 2) / count
     }

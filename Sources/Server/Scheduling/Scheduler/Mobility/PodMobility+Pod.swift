@@ -17,6 +17,9 @@ extension PodMobility {
         isReady =
             described.nodeName != nil && pod.isReady
         hasRestarted = described.nodeName != nil && pod.hasRestarted
+        if hasRestarted {
+            restartedAtSeconds = pod.status.containerStatuses.compactMap { $0.state.running?.startedAt?.seconds }.max()
+        }
         if described.startedAtSeconds != nil || isReady { addresses = pod.status.podIPs.map(\.ip) }
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }
         let annotations: [String: String] = pod.metadata.annotations

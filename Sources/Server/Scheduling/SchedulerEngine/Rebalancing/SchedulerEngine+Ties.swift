@@ -37,6 +37,16 @@ extension SchedulerEngine {
         }.keys.min { $0.name < $1.name }
     }
 
+    /// The budgets that do not allow the eviction of all these pods at once, with the ready ones that each selects.
+    public func budgets(delaying names: [PodName]) -> [(name: PodName, allowed: Int, uids: Set<String>)] {
+        let ready: [PodDescription] = names.compactMap { pods[$0]?.description }.filter(\.mobility.isReady)
+        return budgets.compactMap { name, budget in
+            let uids: Set<String> = Set(ready.filter { budget.selects($0) }.map(\.uid))
+            let allowed: Int = max(0, Int(budget.disruptionsAllowed))
+            return uids.count > allowed ? (name, allowed, uids) : nil
+        }
+    }
+
     private func ties(of pod: PodDescription, _ drained: Set<String>) -> [PodDescription] {
         let claims: Set<String> = Set(pod.mobility.singleNodeClaims)
         let sharing: [PodDescription] = pods(on: pod.nodeName ?? "").filter {

@@ -1,4 +1,4 @@
-/// The part of each node's usage that may end by itself, because pods have just started.
+/// The part of each node's usage that may end by itself, because pods have just started or restarted.
 struct StartUpLoad {
     private static let seconds: Int64 = 300
 
@@ -13,7 +13,8 @@ struct StartUpLoad {
         for entry in table.nodes.flatMap({ $0?.pods ?? [] }) where !entry.description.isBeingDeleted {
             let pod: PodDescription = entry.description
             let measured: UsedAmounts? = facts.usage.pods[pod.name]
-            if pod.startedAtSeconds.map({ $0 > facts.nowSeconds - Self.seconds }) ?? (measured == nil) {
+            let startedAt: Int64? = pod.mobility.restartedAtSeconds ?? pod.startedAtSeconds
+            if startedAt.map({ $0 > facts.nowSeconds - Self.seconds }) ?? (measured == nil) {
                 pods.insert(entry.number)
             } else if let owner = pod.owner, let measured {
                 let known: (sum: UsedAmounts, count: Double) = settled[owner] ?? (.zero, 0)
