@@ -213,6 +213,17 @@ def test_interfaces_that_forward_keep_doing_so(machine):
     eventually(lambda: machine.reached_from("uplink", ALLOWED))
 
 
+@pytest.mark.parametrize(
+    "consent", ["iptables -A FORWARD -i eth0 -j ACCEPT", "echo net.ipv4.ip_forward=1 >/etc/sysctl.d/router.conf"]
+)
+def test_the_machine_becomes_a_router_only_on_request(machine, consent):
+    machine(INSTALL)
+    eventually(lambda: machine.reached_by_pod(ALLOWED, "198.51.100.2") == [ALLOWED, "198.51.100.2"])
+    assert machine.reached_from("uplink", ALLOWED) == []
+    machine(f"{consent}; {TIMER}")
+    eventually(lambda: machine.reached_from("uplink", ALLOWED))
+
+
 def test_later_settings_outlast_a_second_run_and_the_removal(machine):
     machine(INSTALL)
     machine(
@@ -286,4 +297,20 @@ def test_the_node_reports_its_ports_and_what_cannot_be_read(machine):
     assert f"{cni} is not JSON" in doctor
     assert machine.state() == before
     machine(f"{undo}; truncate --size=-1 /etc/hosts; rm {cni}")
+    machine.listen("32400/TCP")
     assert "martlet.dev/setup-problems" not in report()
+
+    def accepts(spec: str) -> bool:
+        service = f"---\n{{apiVersion: v1, kind: Service, metadata: {{generateName: a}}, spec: {{{spec}}}}}"
+        try:
+            return bool(kubectl("create", "--validate=false", "-f", "-", stdin=service))
+        except subprocess.CalledProcessError:
+            return False
+
+    for port, is_free in [(80, False), (8444, False), (8443, True)]:
+        assert accepts(f"externalIPs: [198.51.100.15], ports: [{{port: {port}}}]") == is_free
+    for protocol, is_free in [("TCP", False), ("UDP", True)]:
+        assert accepts(f"type: NodePort, ports: [{{port: 1, nodePort: 32400, protocol: {protocol}}}]") == is_free
+    used = ",".join(f"{port}/UDP" for port in range(30000, 32768) if port != 31234)
+    kubectl("annotate", "--overwrite", "node/one", f"martlet.dev/host-ports={used}")
+    assert kubectl("create", "service", "nodeport", "last", "--tcp=1", "-o=jsonpath={..nodePort}") == "31234"

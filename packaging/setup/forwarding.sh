@@ -32,6 +32,8 @@ configured() { # pattern-below-net/ipv4
         | awk -F= -v key="^-?net/ipv4/($1)\$" '$1 ~ key && $2 ~ /^[0-9]+$/ { value = $2 } END { print value }'
 }
 
+wants_forwarding() { [ "$(configured 'ip_forward|conf/all/forwarding')" = 1 ]; }
+
 # kube-proxy has turned this on, and guarded it with a rule.
 restore_route_localnet() {
     [[ ! -e $changes/route_localnet || $(configured conf/all/route_localnet) = 1 ]] \
@@ -42,7 +44,7 @@ restore_forwarding() {
     local name value rules bridges=(/sys/class/net/*/bridge)
     # Docker, virtual machines or a VPN may have come to depend on it.
     [[ $(recall "$changes/ip_forward") = 0 && ${#bridges[@]} = 0 ]] || return 0
-    [ "$(configured 'ip_forward|conf/all/forwarding')" != 1 ] || return 0
+    ! wants_forwarding || return 0
     echo 0 >"$ipv4/ip_forward"
     while IFS=: read -r name value; do
         [ ! -e "$ipv4/$name" ] || echo "$value" >"$ipv4/$name"

@@ -9,6 +9,7 @@ package struct HostNetwork: Sendable {
         var devices: [String]
         var isMain: Bool
         var isUnicast: Bool
+        var isLocal: Bool
         var origin: String?
         var mtu: Int64?
     }
@@ -26,6 +27,14 @@ package struct HostNetwork: Sendable {
     /// The networks of all routing tables, and the gateways. Tunnels have wider routes for all traffic.
     package var networks: [IPv4Range] {
         routes.flatMap { [$0.destination.description] + $0.gateways.map { "\($0)/32" } }.compactMap { IPv4Range($0) }
+    }
+
+    /// Without those of the pods' links, and those that kube-proxy adds for Services in its IPVS mode.
+    var ownAddresses: Set<String> {
+        let own: [Route] = routes.filter { route in
+            route.isLocal && !route.devices.contains { $0.hasPrefix("veth") || $0 == "kube-ipvs0" }
+        }
+        return Set(own.map(\.destination.address).filter(\.isGlobalUnicast).map(\.description))
     }
 
     /// The size of packets that fit every default route, which includes a VPN's.
@@ -56,7 +65,8 @@ extension HostNetwork {
                 Route(
                     destination: $0, gateways: hops.compactMap { $0.text("gateway") },
                     devices: hops.compactMap { $0.text("dev") }, isMain: route.text("table") ?? "main" == "main",
-                    isUnicast: route.text("type") ?? "unicast" == "unicast", origin: route.text("protocol"),
+                    isUnicast: route.text("type") ?? "unicast" == "unicast", isLocal: route.text("type") == "local",
+                    origin: route.text("protocol"),
                     mtu: route.items("metrics").compactMap { $0.integer("mtu") }.first { $0 > 0 })
             }
         }

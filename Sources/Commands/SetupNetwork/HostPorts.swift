@@ -1,7 +1,8 @@
 import Posix
+import SetupNodes
 import Wire
 
-/// The ports of this machine that a Service of type LoadBalancer must not take.
+/// The ports of this machine that a Service must not take.
 struct HostPorts: Sendable {
     /// What containerd has recorded about a running pod's network.
     struct Attachment: Sendable {
@@ -51,6 +52,21 @@ struct HostPorts: Sendable {
     ///
     /// - Parameter earlier: The ``unconfirmed`` ports of the previous run.
     func taken(at addresses: [String], earlier: Set<String>) -> (all: String, byPods: String) {
+        let (ports, ofPods) = users(at: addresses, earlier: earlier)
+        return (Self.list(ports.union(ofPods)), Self.list(ofPods.subtracting(ports)))
+    }
+
+    /// Returns the value of ``SetupAnnotations/otherPorts``.
+    func taken(atOther addresses: Set<String>, earlier: Set<String>) -> String {
+        guard !addresses.isEmpty else { return "" }
+        let everywhere: Set<String> = users(at: [], earlier: earlier).programs
+        let lines: [(String, Set<String>)] =
+            [(MachinePorts.anyAddress, everywhere)]
+            + addresses.sorted().map { ($0, users(at: [$0], earlier: earlier).programs.subtracting(everywhere)) }
+        return lines.map { $1.isEmpty ? $0 : "\($0) \(Self.list($1))" }.joined(separator: "\n")
+    }
+
+    private func users(at addresses: [String], earlier: Set<String>) -> (programs: Set<String>, pods: Set<String>) {
         var ports: Set<String> = Set(nat?.forwardedPorts(at: addresses.compactMap { IPAddress($0) }) ?? [])
         var ofPods: Set<String> = []
         let hosts: [String] = ["*", "0.0.0.0", "::"] + addresses + addresses.map { "::ffff:\($0)" }
@@ -70,7 +86,7 @@ struct HostPorts: Sendable {
             else { continue }
             ofPods.insert("\(port)/\((mapping.text("Protocol") ?? "tcp").uppercased())")
         }
-        return (Self.list(ports.union(ofPods)), Self.list(ofPods.subtracting(ports)))
+        return (ports, ofPods)
     }
 
     private static func list(_ ports: Set<String>) -> String {

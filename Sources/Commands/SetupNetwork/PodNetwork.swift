@@ -17,6 +17,8 @@ struct PodNetwork: Sendable {
     var host: HostNetwork
     /// False once a network plugin has taken over.
     var isInUse: Bool
+    /// Whether each interface forwarded packets before setup turned that on. Empty if the user wants forwarding.
+    var forwardedBefore: [String: Bool] = [:]
 
     /// Nil until the node has registered.
     var ownPods: IPv4Range? { nodes.first { $0.name == node }?.pods }
@@ -91,10 +93,20 @@ struct PodNetwork: Sendable {
         let toPods: [String] = isInUse ? peers.map { "-s \($0.pods)" } + fromNodes : []
         let forward: [String] =
             ["\(fromPods) -j ACCEPT", "-d \(pods) -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT"]
-            + toPods.map { "\($0) -d \(pods) -j ACCEPT" }
+            + toPods.map { "\($0) -d \(pods) -j ACCEPT" } + separations
         return table.command(
             table.changes(filling: "MARTLET-INPUT", with: input, from: "INPUT", moves: isInUse)
                 + table.changes(filling: "MARTLET-FORWARD", with: forward, from: "FORWARD", moves: isInUse))
+    }
+
+    /// Keeps apart the networks that the machine did not connect. Later interfaces, such as a VPN's, are left alone.
+    private var separations: [String] {
+        let devices: [String] = forwardedBefore.keys.filter { !$0.hasPrefix("veth") }.sorted()
+        return devices.filter { forwardedBefore[$0] == false }.flatMap { from in
+            devices.filter { $0 != from }.map {
+                "! -d \(pods) -i \(from) -o \($0) -m conntrack ! --ctstate RELATED,ESTABLISHED,DNAT -j DROP"
+            }
+        }
     }
 
     func problems(ofFilter table: FirewallTable) -> [String] {

@@ -15,7 +15,7 @@ package struct PodNetworkRepair: Sendable {
 
     let node: String
     let pods: IPv4Range
-    /// The directory of the files `server`, `nodes`, `members` and `udp-ports`.
+    /// The directory of the files `server`, `nodes`, `members`, `udp-ports`, `ip_forward` and `with-forwarding`.
     let records: String
     /// The kubelet's, which does not exist before the node has joined.
     let kubeconfig: String
@@ -40,16 +40,21 @@ package struct PodNetworkRepair: Sendable {
             await problems.attempt("cannot read the cluster's nodes") { own = try await recordCluster() }
         }
         var annotations: [String: String] = [:]
+        let network: PodNetwork? = await problems.attempt("the pod network is not checked") { try await readNetwork() }
         let ports: HostPorts? = await problems.attempt("the machine's ports are not checked") {
             let found: HostPorts = try await HostPorts.read()
             let addresses: [String] = own.flatMap { BalancingNode($0) }?.addresses ?? []
-            let taken = found.taken(at: addresses, earlier: Set(try record("udp-ports")))
+            let earlier: Set<String> = Set(try record("udp-ports"))
+            let taken = found.taken(at: addresses, earlier: earlier)
+            if let others = network?.host.ownAddresses.subtracting(addresses) {
+                annotations[SetupAnnotations.otherPorts] = found.taken(atOther: others, earlier: earlier)
+            }
             annotations[SetupAnnotations.hostPorts] = taken.all
             annotations[SetupAnnotations.podPorts] = taken.byPods
             try Files.update("\(records)/udp-ports", lines: found.unconfirmed)
             return found
         }
-        if let network = await problems.attempt("the pod network is not checked", { try await readNetwork() }) {
+        if let network {
             await repair(network, ports, &problems)
             annotations[SetupAnnotations.podNetwork] = network.isInUse ? "setup" : ""
             annotations[SetupAnnotations.unroutedNodes] = network.unrouted.joined(separator: ",")
@@ -63,7 +68,19 @@ package struct PodNetworkRepair: Sendable {
     private func readNetwork() async throws -> PodNetwork {
         PodNetwork(
             node: node, pods: pods, nodes: try record("nodes").compactMap(KnownNode.init(line:)),
-            host: try await HostNetwork.read(), isInUse: try !HostPorts.attachments().isEmpty || !hasPlugin())
+            host: try await HostNetwork.read(), isInUse: try !HostPorts.attachments().isEmpty || !hasPlugin(),
+            forwardedBefore: try forwardedBefore())
+    }
+
+    /// The record has lines such as `conf/eth0/forwarding:0`.
+    private func forwardedBefore() throws(FileError) -> [String: Bool] {
+        guard try record("ip_forward") == ["0"] else { return [:] }
+        var devices: [String: Bool] = [:]
+        for parts in try record("with-forwarding").map({ $0.split(separator: "/").map(String.init) }) {
+            guard parts.count == 3, !["all", "default", "lo"].contains(parts[1]) else { continue }
+            devices[parts[1]] = parts[2] != "forwarding:0"
+        }
+        return devices
     }
 
     private func repair(_ network: PodNetwork, _ ports: HostPorts?, _ problems: inout Problems) async {

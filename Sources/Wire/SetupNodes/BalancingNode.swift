@@ -11,8 +11,6 @@ package struct BalancingNode: Equatable, Sendable {
     package let isReady: Bool
     /// Whether Services of type LoadBalancer must not get its addresses.
     package let isExcluded: Bool
-    /// Whether it is a node of `martlet setup`.
-    package let reportsPorts: Bool
     /// The ports of the machine's own programs.
     package let machinePorts: Set<String>
     package let podPorts: Set<String>
@@ -27,7 +25,6 @@ package struct BalancingNode: Equatable, Sendable {
             .compactMap { IPAddress($0.address) }.filter(\.isGlobalUnicast).map(\.description)
         isReady = node.isReady
         isExcluded = node.metadata.label("node.kubernetes.io/exclude-from-external-load-balancers") != nil
-        reportsPorts = node.metadata.annotation(SetupAnnotations.hostPorts) != nil
         podPorts = ports(SetupAnnotations.podPorts)
         machinePorts = ports(SetupAnnotations.hostPorts).subtracting(podPorts).union(Self.reservedPorts)
             .union(["\(node.status.daemonEndpoints.kubeletEndpoint.port)/TCP"])

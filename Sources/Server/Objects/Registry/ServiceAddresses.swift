@@ -1,5 +1,6 @@
 import APIErrors
 import Kubernetes
+import SetupNodes
 import StoreCore
 import Synchronization
 import Wire
@@ -26,6 +27,8 @@ package final class ServiceAddresses: Sendable {
     var families: [String] { inForce.withLock { $0.first.families } }
     let nodePorts: NodePortRange
     private let state: Mutex<State>
+    /// The ports of the machines' own programs, such as `32400/TCP`, by node.
+    private let machinePorts: Mutex<[String: Set<String>]> = Mutex([:])
 
     fileprivate struct State {
         /// The allocations of services that are being written.
@@ -87,6 +90,11 @@ package final class ServiceAddresses: Sendable {
         inForce.withLock { $0.further[object.metadata.name] = ranges.isEmpty ? nil : ranges }
     }
 
+    private func notePorts(ofNode object: Message, isGone: Bool) {
+        let ports: Set<String>? = isGone ? nil : CoreV1.Node(object).flatMap { MachinePorts($0) }?.all
+        machinePorts.withLock { $0[object.metadata.name] = ports }
+    }
+
     /// Loads the existing services and observes changes.
     func follow(_ registry: Registry) throws(APIError) {
         registry.hub.observe([CoreV1.Service.messageType]) { [weak self] event in
@@ -97,6 +105,10 @@ package final class ServiceAddresses: Sendable {
             if let (tree, isGone) = event.tree { self?.use(tree, isGone: isGone) }
         }
         try registry.load(NetworkingV1.ServiceCIDR.messageType) { use($0, isGone: false) }
+        registry.hub.observe([CoreV1.Node.messageType]) { [weak self] event in
+            if let (tree, isGone) = event.tree { self?.notePorts(ofNode: tree, isGone: isGone) }
+        }
+        try registry.load(CoreV1.Node.messageType) { notePorts(ofNode: $0, isGone: false) }
         let revision = registry.storage.revision
         try registry.load(CoreV1.Service.messageType) {
             update($0, isGone: false, at: revision)
@@ -128,6 +140,7 @@ package final class ServiceAddresses: Sendable {
         do throws(APIError) {
             try allocateAddress(&service, before, &allocation)
             try allocatePorts(&service, before, &allocation)
+            try checkMachinePorts(service, before)
         } catch {
             release(allocation)
             throw error
@@ -243,6 +256,25 @@ package final class ServiceAddresses: Sendable {
         allocation.ports.insert(service.spec.healthCheckNodePort)
     }
 
+    /// Rejects a new node port that kube-proxy would take from a program.
+    private func checkMachinePorts(_ service: CoreV1.Service, _ before: CoreV1.Service?) throws(APIError) {
+        for (index, port) in service.spec.ports.enumerated() where port.nodePort != 0 {
+            guard let node = machine(using: port.nodePort, [port.protocol]),
+                before?.spec.ports.contains(where: { $0.nodePort == port.nodePort && $0.protocol == port.protocol })
+                    != true
+            else { continue }
+            throw invalid(
+                service, "spec.ports[\(index)].nodePort", "\(port.nodePort)",
+                "a program of node \(node) has this port: choose another one")
+        }
+    }
+
+    private func machine(using port: Int, _ protocols: [String]) -> String? {
+        machinePorts.withLock { all in
+            all.first { node in protocols.contains { node.value.contains("\(port)/\($0)") } }?.key
+        }
+    }
+
     /// Returns why a port cannot be had; nil if it is reserved now.
     private func reserve(port: Int) -> String? {
         guard nodePorts.ports.contains(port) else {
@@ -262,6 +294,7 @@ package final class ServiceAddresses: Sendable {
                 for _ in band {
                     let port = band.lowerBound + state.nextPort % band.count
                     state.nextPort += 1
+                    guard state.ports[port] == nil, machine(using: port, ["TCP", "UDP"]) == nil else { continue }
                     if state.reserve(port: port) { return port }
                 }
             }

@@ -16,23 +16,28 @@ struct ServiceHooks: KindHooks {
         let ports: Set<String> = Set(service.spec.ports.map(\.onNodes))
         let newPorts: Set<String> = ports.subtracting(before?.spec.ports.map(\.onNodes) ?? [])
         guard !newAddresses.isEmpty || !newPorts.isEmpty else { return [] }
-        let nodes: [BalancingNode] = try registry.all(CoreV1.Node.self).compactMap { BalancingNode($0) }
-            .filter { !addresses.isDisjoint(with: $0.addresses) }
-        guard !nodes.isEmpty else { return [] }
+        let nodes: [CoreV1.Node] = try registry.all(CoreV1.Node.self)
+        let places: [(node: String, address: String, isListed: Bool, taken: Set<String>)] = nodes.flatMap { node in
+            let (listed, machine) = (BalancingNode(node)?.addresses ?? [], MachinePorts(node))
+            return service.spec.externalIPs.compactMap { address in
+                let taken: Set<String> = machine?.ports(at: address) ?? []
+                let isListed: Bool = listed.contains(address)
+                return isListed || !taken.isEmpty ? (node.metadata.name, address, isListed, taken) : nil
+            }
+        }
+        guard !places.isEmpty else { return [] }
         let holders: [PortsOnNodes] = try registry.all(CoreV1.Service.self).filter {
             $0.nodeAddressesCondition != nil
                 && ($0.metadata.namespace != service.metadata.namespace || $0.metadata.name != service.metadata.name)
         }.map { PortsOnNodes($0) }
-        for node in nodes {
-            for address in node.addresses where addresses.contains(address) {
-                let added: Set<String> = newAddresses.contains(address) ? ports : newPorts
-                var taken: Set<String> = node.reportsPorts ? node.machinePorts : []
-                for holder in holders { taken.formUnion(holder.all.filter { holder.holds($0, at: address) }) }
-                guard let port = taken.intersection(added).min() else { continue }
-                let detail: String =
-                    "a LoadBalancer or a program of node \(node.name) has port \(port) at \(address): choose another one"
-                return [FieldError(.forbidden, field: "spec.externalIPs", detail: detail)]
-            }
+        for (node, address, isListed, ofMachine) in places {
+            let added: Set<String> = newAddresses.contains(address) ? ports : newPorts
+            let granted: [String] =
+                isListed ? holders.flatMap { one in one.all.filter { one.holds($0, at: address) } } : []
+            guard let port = ofMachine.union(granted).intersection(added).min() else { continue }
+            let detail: String =
+                "a LoadBalancer or a program of node \(node) has port \(port) at \(address): choose another one"
+            return [FieldError(.forbidden, field: "spec.externalIPs", detail: detail)]
         }
         return []
     }

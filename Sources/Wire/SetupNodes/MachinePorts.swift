@@ -1,0 +1,31 @@
+import Kubernetes
+import Wire
+
+/// The ports of a machine's own programs at each of its addresses, as a node of `martlet setup` reports them.
+package struct MachinePorts: Sendable {
+    /// Stands for the addresses of ``SetupAnnotations/otherPorts``, whose own lines add further ports.
+    package static let anyAddress: String = "*"
+
+    /// Ports such as `22/TCP`.
+    private var byAddress: [String: Set<String>] = [:]
+    package private(set) var all: Set<String>
+
+    /// Returns nil if the node reports no ports.
+    package init?(_ object: CoreV1.Node) {
+        let others: String? = object.metadata.annotation(SetupAnnotations.otherPorts)
+        guard others != nil || object.metadata.annotation(SetupAnnotations.hostPorts) != nil,
+            let node = BalancingNode(object)
+        else { return nil }
+        all = node.machinePorts
+        for line in (others ?? "").split(separator: "\n") {
+            let words: [String] = line.split { $0 == " " || $0 == "," }.map(String.init)
+            if let address = words.first { byAddress[address] = Set(words.dropFirst()) }
+            all.formUnion(words.dropFirst())
+        }
+        for address in node.addresses { byAddress[address] = node.machinePorts }
+    }
+
+    package func ports(at address: String) -> Set<String> {
+        byAddress[address]?.union(byAddress[Self.anyAddress] ?? []) ?? []
+    }
+}
