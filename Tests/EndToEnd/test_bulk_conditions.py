@@ -5,6 +5,7 @@ import concurrent.futures
 import itertools
 import json
 import subprocess
+import threading
 import time
 
 import pytest
@@ -274,6 +275,68 @@ def test_the_webhooks_of_a_server_share_as_many_turns_as_their_timeout_allows(si
         time.sleep(1)
         assert len(site.gate.arrived) <= 16 * (1 + (time.monotonic() - began) // 5)
     assert codes(many.result()) == [201] * 40
+
+
+def test_a_retry_does_not_wait_for_its_turn_again(site, pool):
+    admin, user = team(site, "retry")
+    names = [f"retry/s{n}" for n in range(150)]
+    admin.add(create("validatingwebhookconfigurations", "retry", webhooks=[webhook(site, "retry")]))
+    admin.in_bulk([create("secrets", name) for name in names])
+    released, count = threading.Semaphore(0), len(names)
+    site.gate.arrived.clear()
+    site.gate.actions |= {f"s{n}": released.acquire for n in range(count)}
+    try:
+        many = pool.submit(user.in_bulk, [label("secrets", name, "mine") for name in names])
+        eventually(lambda: len(site.gate.arrived) >= 32)
+        admin.in_bulk([label("secrets", name, "other") for name in names])
+        eventually(lambda: released.release() or len(set(site.gate.arrived)) < len(site.gate.arrived))
+        assert len(set(site.gate.arrived)) < count
+    finally:
+        site.gate.actions.clear()
+        released.release(2 * count)
+    assert codes(many.result()) == [200] * count
+
+
+def test_the_deletion_of_a_collection_calls_a_webhook_for_one_object_at_a_time(site, pool):
+    admin, user = team(site, "serial")
+    admin.add(create("validatingwebhookconfigurations", "serial", webhooks=[webhook(site, "serial")]))
+    admin.add(*(create("secrets", f"serial/s{n}") for n in range(10)))
+    with site.gate.closed():
+        began = time.monotonic()
+        held = pool.submit(user.request, "DELETE", path("secrets", "serial/"))
+        eventually(lambda: site.gate.arrived)
+        time.sleep(1)
+        assert len(site.gate.arrived) <= 1 + (time.monotonic() - began) // 30
+    assert held.result()[0] == 200
+    assert not admin.get("secrets", "serial/")["items"]
+
+
+def test_the_deletion_of_a_namespace_spares_its_successor(site):
+    admin, kinds = site.clients[0], ["configmaps", "secrets", "leases", "roles"]
+    admin.add(create("namespaces", "forced"), *(create(kind, "forced/old", {"labels": SLOW}) for kind in kinds))
+    hook = webhook(site, "forced", matchConditions=[], objectSelector={"matchLabels": SLOW})
+    admin.add(create("validatingwebhookconfigurations", "forced", webhooks=[hook]))
+    with site.gate.closed():
+        admin.add(delete("namespaces", "forced"))
+        eventually(lambda: site.gate.arrived)
+        assert admin.request("PUT", "/api/v1/namespaces/forced/finalize", {"metadata": {"name": "forced"}})[0] == 200
+        admin.add(create("namespaces", "forced"), *(create(kind, "forced/new") for kind in kinds))
+    eventually(lambda: not all(admin.get(kind, "forced/old") for kind in kinds))
+    # This deletion takes as many steps as the held one has left.
+    admin.add(create("namespaces", "later"), delete("namespaces", "later"))
+    eventually(lambda: not admin.get("namespaces", "later"))
+    assert all(admin.get(kind, "forced/new") for kind in kinds)
+
+
+def test_an_atomic_submit_keeps_a_quota_before_the_objects_that_follow_it(site):
+    admin, _ = team(site, "ordered")
+    secrets = [{"kind": "Secret", "metadata": {"name": name}} for name in "abc"]
+    words = [BIN / "martlet-wire", "submit", "--kubeconfig", admin.plane.kubeconfig, "-n", "ordered", "--atomic"]
+    for limit, count in [(2, 0), (3, 3)]:
+        quota = {"kind": "ResourceQuota", "metadata": {"name": "q"}, "spec": {"hard": {"secrets": str(limit)}}}
+        text = "\n---\n".join(json.dumps({"apiVersion": "v1"} | one) for one in [quota, *secrets])
+        subprocess.run([*words, "-f", "-"], input=text, text=True, check=False)
+        assert len(admin.get("secrets", "ordered/")["items"]) == count
 
 
 def test_open_follows_do_not_end_a_write(site, bulk):

@@ -43,14 +43,14 @@ public final class NamespaceController: Controller {
                 waits[key] = [:]
                 return nil
             }
-            var content = try await empty(key.name, skipping: known)
+            var content = try await empty(namespace, skipping: known)
             if !content.undiscovered.isEmpty { _ = waits.keep([namespace.metadata.uid], of: key) }
             // A creation that was admitted before the deletion may have arrived since.
             if known?.isEmpty == false, content.counts.isEmpty, content.failures.isEmpty,
                 content.undiscovered.isEmpty || hasWaitedForDiscovery(namespace)
             {
                 known = nil
-                content = try await empty(key.name, skipping: nil)
+                content = try await empty(namespace, skipping: nil)
             }
             stopWaitingForDiscovery(of: namespace, &content)
             if !content.isEmpty { cleared.withLock { [all = content.cleared.union(known ?? [])] in $0[key] = all } }
@@ -94,7 +94,7 @@ public final class NamespaceController: Controller {
     /// Deletes the content of a namespace, starting with pods, and returns what remains.
     ///
     /// - Parameter known: The kinds that earlier checks have found empty; nil for the first check.
-    private func empty(_ namespace: String, skipping known: Set<MessageType>?) async throws(APIError)
+    private func empty(_ namespace: CoreV1.Namespace, skipping known: Set<MessageType>?) async throws(APIError)
         -> NamespaceContent
     {
         var content = NamespaceContent()
@@ -116,15 +116,17 @@ public final class NamespaceController: Controller {
         return content
     }
 
-    private func empty(_ namespace: String, of type: MessageType, isRepeated: Bool, _ content: inout NamespaceContent)
+    private func empty(
+        _ namespace: CoreV1.Namespace, of type: MessageType, isRepeated: Bool, _ content: inout NamespaceContent
+    )
         async
     {
-        let address = ResourceAddress(type, namespace: namespace)
+        let address = ResourceAddress(type, namespace: namespace.metadata.name)
         do throws(APIError) {
             var left: [Message] = try await objects(address, isOneEnough: true)
             if isRepeated, left.first?.isBeingFinalized == true { left = try await objects(address) }
             if !left.allSatisfy({ isRepeated && $0.isBeingFinalized }) {
-                try await deleteAll(address)
+                try await deleteAll(address, in: namespace)
                 left = try await objects(address)
             }
             content.add("\(address.resource.name).\(type.group)", left)
@@ -134,7 +136,15 @@ public final class NamespaceController: Controller {
         }
     }
 
-    private func deleteAll(_ address: ResourceAddress) async throws(APIError) {
+    private func deleteAll(_ address: ResourceAddress, in namespace: CoreV1.Namespace) async throws(APIError) {
+        // Someone may have removed the finalizer, and created the namespace again.
+        let name: String = namespace.metadata.name
+        do throws(APIError) {
+            let uid: String = try await context.client.get(CoreV1.Namespace.self, name: name).metadata.uid
+            guard uid == namespace.metadata.uid else {
+                throw .conflict(GroupResource(group: "", resource: "namespaces"), name)
+            }
+        } catch { guard error.isNotFound else { throw error } }
         let options = DeleteOptions(propagation: .background)
         guard !address.type.serves("deletecollection") else {
             return try await context.client.deleteCollection(address, options, ListOptions())
@@ -142,7 +152,9 @@ public final class NamespaceController: Controller {
         var failure: APIError?
         for object in try await objects(address) {
             let one = ResourceAddress(address.type, namespace: address.namespace, name: object.objectMeta.name)
-            do throws(APIError) { _ = try await context.client.delete(one, options) } catch {
+            var listed: DeleteOptions = options
+            listed.uid = object.objectMeta.uid
+            do throws(APIError) { _ = try await context.client.delete(one, listed) } catch {
                 if !error.isNotFound { failure = failure ?? error }
             }
         }

@@ -12,6 +12,7 @@ extension Registry {
         _ operation: Operation, from origin: WriteOrigin = .direct, listedUID: String? = nil
     ) async throws(APIError) -> Outcome {
         let name = operation.name ?? ""
+        var operation: Operation = operation
         for _ in 0...Self.retriesMax {
             guard let stored = try find(operation, name: name) else {
                 throw .notFound(operation.qualified, name)
@@ -33,6 +34,7 @@ extension Registry {
                 return try await apply(step, stored, tree, operation)
             } catch {
                 guard case .conflict = error else { throw APIError(store: error) }
+                operation.isRetry = true
             }
         }
         throw .conflict(operation.qualified, name)
@@ -142,8 +144,10 @@ extension Registry {
         let answer = try await listConverted(operation)
         try await authorizeAgain(operation)
         let deadline = ContinuousClock.now + environment.collectionDeletionMax
+        // As in Kubernetes, a webhook gets one call at a time.
+        let countMax: Int = mayCallWebhooks(toDelete: operation) ? 1 : Self.concurrentDeletionsMax
         // The names are read first, because a full store discards the history of what is deleted.
-        for (index, batch) in try Self.batches(of: answer, operation).enumerated() {
+        for (index, batch) in try Self.batches(of: answer, countMax: countMax, operation).enumerated() {
             guard index == 0 || (ContinuousClock.now < deadline && !Task.isCancelled) else {
                 throw .timeout(
                     "request did not complete within requested timeout "
@@ -168,13 +172,13 @@ extension Registry {
 
     /// Returns the names of a list's objects, in groups that may be in memory at once.
     private static func batches(
-        of list: ListResult, _ operation: Operation
+        of list: ListResult, countMax: Int, _ operation: Operation
     ) throws(APIError) -> [[ListedObject]] {
         var batches: [[ListedObject]] = []
         var bytesLeft = 0
         var pages = list.pages
         while try pages.next({ (bytes, _) throws(APIError) in
-            if bytesLeft <= 0 || batches.last?.count == concurrentDeletionsMax {
+            if bytesLeft <= 0 || batches.last?.count == countMax {
                 batches.append([])
                 bytesLeft = concurrentDeletionBytesMax
             }

@@ -24,6 +24,7 @@ extension Registry {
         let deadline = ContinuousClock.now + Self.changeDurationMax
         // The wait for its turn at a webhook can take all of a bulk operation's time.
         var assuredRetries: Int = operation.takesTurns ? Self.retriesMax : 0
+        var operation: Operation = operation
         while true {
             guard let stored = try find(operation, name: name) else { throw .notFound(operation.qualified, name) }
             if operation.isAuthorized(before: stored.revision) { try await authorizeAgain(operation) }
@@ -36,6 +37,7 @@ extension Registry {
                 guard retries, error.trigger == .concurrentWrite, assuredRetries > 0 || ContinuousClock.now < deadline
                 else { throw error }
                 assuredRetries -= 1
+                operation.isRetry = true
                 Budget.refill()
                 try await confirmNewest()
             }

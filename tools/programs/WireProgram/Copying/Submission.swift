@@ -81,8 +81,7 @@ struct Submission {
     mutating func send(by write: Writer) async throws {
         guard !settings.isAtomic || !hasRejections else { return }
         let unsent: [Int] = manifests.indices.filter { results[$0] == .unsent }
-        let stages: [[Int]] = Dictionary(grouping: unsent) { CreationOrder(of: manifests[$0].identity) }
-            .sorted { $0.key < $1.key }.map(\.value)
+        let stages: [[Int]] = stages(of: unsent)
         let progress = ProgressBar(total: unsent.count, unit: "objects")
         defer { progress.clear() }
         do {
@@ -96,6 +95,20 @@ struct Submission {
             if unknown > 0 { text += "; \(unknown) objects without a result may have been written" }
             throw CommandError(.unavailable, text)
         }
+    }
+
+    /// In an atomic batch, a quota limits the objects that follow it in the input, so they do not overtake it.
+    private func stages(of indices: [Int]) -> [[Int]] {
+        var stages: [CreationOrder: [Int]] = [:]
+        var earliest: CreationOrder = .others
+        for index in indices.reversed() {
+            let identity: ObjectIdentity = manifests[index].identity
+            let isLimit: Bool = settings.isAtomic && identity.qualifiedKind == "ResourceQuota"
+            let order: CreationOrder = isLimit ? earliest : CreationOrder(of: identity)
+            if order >= .prerequisites { earliest = min(earliest, order) }
+            stages[order, default: []].append(index)
+        }
+        return stages.sorted { $0.key < $1.key }.map { $0.value.reversed() }
     }
 
     /// Divides objects so that each round has only one version of each. A retry then cannot overtake a later version.

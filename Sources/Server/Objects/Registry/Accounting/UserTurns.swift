@@ -17,7 +17,10 @@ package struct UserTurns<Job> {
     }
 
     /// Returns whether the job may run now. Otherwise ``end(for:)`` returns it later.
-    package mutating func begin(_ job: Job, for account: UserAccount) -> Bool {
+    ///
+    /// - Parameter goesFirst: Whether it precedes the user's other jobs.
+    package mutating func begin(_ job: Job, for account: UserAccount, goesFirst: Bool = false) -> Bool {
+        if goesFirst, waiting[account.user]?.prepend(job) != nil { return false }
         if !turns.isEmpty, waiting[account.user]?.append(job) != nil { return false }
         guard ledger.hasSpace(for: account) else {
             waiting[account.user] = [job]

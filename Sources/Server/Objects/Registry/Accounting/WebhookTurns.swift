@@ -57,7 +57,9 @@ final class WebhookTurns: Sendable {
         let limits: UserLedger.Limits = Self.limits(timeoutSeconds: timeoutSeconds)
         let mayCall: Bool = webhooks.withLock { webhooks in
             webhooks[webhook]?.tighten(to: limits)
-            return webhooks[webhook, default: UserTurns(limits)].begin(waiter, for: account)
+            // During a second long wait, the object would change again.
+            return webhooks[webhook, default: UserTurns(limits)].begin(
+                waiter, for: account, goesFirst: operation.isRetry)
         }
         if !mayCall {
             operation.slot?.pause()

@@ -70,6 +70,13 @@ final class WritePlan: Sendable {
 }
 
 extension Registry {
+    func mayCallWebhooks(toDelete operation: Operation) -> Bool {
+        let plan: WritePlan = admission.plan(for: WriteClass(.delete, operation, objectType: operation.type), self)
+        return (plan.matched.mutatingWebhooks + plan.matched.validatingWebhooks).contains {
+            $0.scope.mayInclude(namespaceOf: operation, self)
+        }
+    }
+
     /// Whether a policy or a webhook may apply to a write.
     package func mayEvaluateExpressions(_ operation: Operation) -> Bool {
         func applies(to verb: AdmissionRequest.Verb) -> Bool {

@@ -25,6 +25,8 @@ public struct Operation: Sendable {
     public var list = ListParameters()
     public var write = WriteParameters()
     package var channel: Channel = .direct
+    /// Whether its object has changed during an earlier attempt.
+    var isRetry: Bool = false
     /// Whether the response or its audit event has the whole object in JSON.
     package var wantsJSON: Bool = false
     /// The conversion to the served type, if the objects are stored as another kind.
