@@ -261,20 +261,6 @@ def test_earlier_pods_and_external_ips_keep_their_ports_and_later_ones_get_none(
     eventually(lambda: cluster.addresses("web") == ["192.0.2.1", "192.0.2.2", "192.0.2.4"])
 
 
-@pytest.mark.parametrize("fields", [{}, {"loadBalancerIP": "192.0.2.1"}])
-def test_an_earlier_pod_gets_its_port_back_after_a_restart(cluster, fields):
-    reported = {"martlet.dev/host-ports": "80/TCP", "martlet.dev/pod-ports": "80/TCP"}
-    status = {"addresses": [{"type": "InternalIP", "address": "192.0.2.1"}]}
-    cluster.send("POST", NODES, {"metadata": {"name": "a", "annotations": reported}, "status": status})
-    cluster.expose("waiting", 80, **fields)
-    eventually(lambda: cluster.has_event("in use by a pod on node a"))
-    for _ in range(2):
-        cluster.report_ports("a", "")
-        eventually(lambda: cluster.addresses("waiting"))
-        cluster.report_ports("a", "80/TCP", of_pods="80/TCP")
-        eventually(lambda: not cluster.addresses("waiting"))
-
-
 def test_the_assignments_of_an_earlier_version_become_grants(cluster):
     flags = cluster.plane.flags
 

@@ -192,6 +192,8 @@ def test_the_machine_is_as_before(machine, seed):
         ("own -d $host -m pkttype --pkt-type unicast -j DROP; own -j DROP", True),
         ("lan -d $host -p tcp --dport 9 -j DROP; own ! -i eth0 -m state --state NEW -j lan; own -j DROP", True),
         ("own -d $host -j DROP; own -j DROP; INPUT -j DROP; INPUT -p tcp --dport 22 -m limit -j DROP", True),
+        ("FORWARD -j ufw-after-forward; ufw-after-forward -d $host -j DROP", True),
+        ("own -d $host -j DROP; lan -p udp -j DROP; lan -j DROP; own -p tcp --dport 25 -j lan; own -j DROP", True),
         ("own -d $host -m limit --limit 1000/s -j DROP; own -j DROP", False),
         ("lan -d $host -j DROP; own -d 203.0.113.0/24 -j lan; own -j DROP", False),
         ("lan -i eth0 -j RETURN; lan -d $host -j DROP; own -j lan; own -j DROP", False),
@@ -199,8 +201,9 @@ def test_the_machine_is_as_before(machine, seed):
 )
 def test_nested_denials_apply_to_pods(machine, rules, is_exact):
     host = "203.0.113.101"
+    chains = [f"iptables -N {name}" for name in ("own", "lan", "ufw-after-forward")]
     commands = [f"iptables -A {rule}" for rule in ["FORWARD -j own", *rules.split(";")]]
-    machine(";".join([f"host={host}; iptables -N own; iptables -N lan", *commands, INSTALL]))
+    machine(";".join([f"host={host}", *chains, *commands, INSTALL]))
     eventually(lambda: machine.reached_by_pod(ALLOWED))
     assert machine.reached_by_pod(host) == []
     said = machine.run(TIMER).stderr.splitlines()
@@ -214,7 +217,15 @@ def test_interfaces_that_forward_keep_doing_so(machine):
 
 
 @pytest.mark.parametrize(
-    "consent", ["iptables -A FORWARD -i eth0 -j ACCEPT", "echo net.ipv4.ip_forward=1 >/etc/sysctl.d/router.conf"]
+    "consent",
+    [
+        "iptables -A FORWARD -i eth0 -j ACCEPT",
+        "iptables -N own; iptables -A own ! -i lo -j ACCEPT; iptables -A own -j DROP; iptables -A FORWARD -j own",
+        "echo net.ipv4.ip_forward=1 >/etc/sysctl.d/router.conf",
+        "echo net.ipv4.conf.eth0.forwarding=1 >/etc/sysctl.d/router.conf",
+        # A node of 0.3.0 after a reboot.
+        "rm /var/lib/martlet-node/changes/{separation,with-forwarding}; echo 0 >/proc/sys/net/ipv4/ip_forward",
+    ],
 )
 def test_the_machine_becomes_a_router_only_on_request(machine, consent):
     machine(INSTALL)
@@ -222,6 +233,15 @@ def test_the_machine_becomes_a_router_only_on_request(machine, consent):
     assert machine.reached_from("uplink", ALLOWED) == []
     machine(f"{consent}; {TIMER}")
     eventually(lambda: machine.reached_from("uplink", ALLOWED))
+
+
+def test_the_kubelet_and_the_server_may_share_a_directory(machine):
+    own = "/var/lib/martlet/volumes/photos"
+    machine(f"ln -s martlet /var/lib/kubelet; mkdir -p {own}; ip link add earlier type bridge")
+    machine(INSTALL + "; cd /var/lib/martlet; mkdir -p pki; touch pki/{ca,kubelet}.key")
+    machine(REMOVE)
+    assert machine("ls /var/lib/martlet/pki; cat /proc/sys/net/ipv4/ip_forward") == "ca.key\n0\n"
+    machine(f"{REMOVE} --delete-data; test -d {own}")
 
 
 def test_later_settings_outlast_a_second_run_and_the_removal(machine):

@@ -154,7 +154,31 @@ struct PodNetworkTests {
         #expect(taken.byPods == "514/UDP")
         #expect(ports.taken(at: ["192.0.2.10"], earlier: Set(ports.unconfirmed)).all == taken.all + ",45000/UDP")
         #expect(ports.repairs(ofNAT: FirewallTable(name: "nat", lines: [])).count == 1)
-        #expect(
-            ports.repairs(ofNAT: FirewallTable(name: "nat", lines: ["-A CNI-HOSTPORT-DNAT --comment c1 -j X"])).isEmpty)
+        let rules = ["-A CNI-HOSTPORT-DNAT --comment c1 -j X", "-A PREROUTING -j CNI-HOSTPORT-DNAT"]
+        #expect(ports.repairs(ofNAT: FirewallTable(name: "nat", lines: [rules[0]])).count == 1)
+        #expect(ports.repairs(ofNAT: FirewallTable(name: "nat", lines: rules)).isEmpty)
+        let saved = ["c0", "c1"].map { #"-A CNI-HOSTPORT-DNAT --comment "name: \"martlet\" \#($0)" -j CNI-DN-\#($0)"# }
+        let cleanup = try #require(
+            HostPorts.cleanup(ofNAT: FirewallTable(name: "nat", lines: saved), ports.attachments)?.input)
+        #expect(cleanup.contains("-X CNI-DN-c0") && !cleanup.contains("c1"))
+    }
+
+    @Test func holdsThePortOfARestartingPod() throws {
+        let socket = try HostPorts.Socket(line: #"tcp LISTEN 0 1 *:80 *:* users:(("a",pid=7,fd=3))"#)
+        var ports = HostPorts(sockets: [socket], sshSettings: [], attachments: [], podProcesses: [7])
+        for run in 0...12 {
+            ports.hold(ports.held, at: [], confirmed: [])
+            #expect(ports.taken(at: [], earlier: []).byPods == (run < 12 ? "80/TCP" : ""))
+            ports.sockets = []
+        }
+    }
+
+    @Test func countsForwardedPortsEvenWhileTheyAreUnreadable() {
+        var ports = HostPorts(sockets: [], sshSettings: [], attachments: [], reported: ["88/TCP"])
+        #expect(ports.taken(at: [], earlier: []).all == "88/TCP")
+        let rules = ["--dport 89 -j REDIRECT --to-ports 8080", "--dports 21,50:51,10000:20000 -j DNAT --to 192.0.2.1"]
+        ports.nat = FirewallTable(name: "nat", lines: rules.map { "-A PREROUTING -p tcp -m tcp \($0)" })
+        #expect(ports.taken(at: [], earlier: []).all == "21/TCP,50/TCP,51/TCP,89/TCP")
+        #expect(ports.nat?.forwardedPorts(at: []).isComplete == false)
     }
 }

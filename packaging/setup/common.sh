@@ -70,7 +70,7 @@ delete() { [ $# = 0 ] || "$martlet" setup-step delete -- "$@"; } # path...
 
 # Sets `paths` to what the kubelet and kubeadm have in the kubelet's directory. The user may have other files there.
 find_kubelet_files() {
-    paths=(/var/lib/kubelet/{pods,plugins,plugins_registry,pod-resources,device-plugins,image_manager,pki}
+    paths=(/var/lib/kubelet/{pods,plugins,plugins_registry,pod-resources,device-plugins,image_manager,pki/kubelet*}
         /var/lib/kubelet/{config.yaml,instance-config.yaml,kubeadm-flags.env,*_manager_state,*_pods_state}
         /var/lib/kubelet/checkpoints/checkpoint-*_*-????-??-??T*.tar)
 }

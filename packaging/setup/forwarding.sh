@@ -32,7 +32,13 @@ configured() { # pattern-below-net/ipv4
         | awk -F= -v key="^-?net/ipv4/($1)\$" '$1 ~ key && $2 ~ /^[0-9]+$/ { value = $2 } END { print value }'
 }
 
-wants_forwarding() { [ "$(configured 'ip_forward|conf/all/forwarding')" = 1 ]; }
+# Decides whether the firewall keeps the machine's networks apart. Nodes from before 0.4.0 have no record, and keep routing.
+update_separation() {
+    local wanted=on
+    [ -e "$changes/separation" ] || return 0
+    [[ $(configured ip_forward) != 1 && $(configured 'conf/.*/forwarding') != 1 ]] || wanted=off
+    [ "$(cat "$changes/separation")" = $wanted ] || put "$changes/separation" <<<$wanted
+}
 
 # kube-proxy has turned this on, and guarded it with a rule.
 restore_route_localnet() {
@@ -41,10 +47,17 @@ restore_route_localnet() {
 }
 
 restore_forwarding() {
-    local name value rules bridges=(/sys/class/net/*/bridge)
-    # Docker, virtual machines or a VPN may have come to depend on it.
-    [[ $(recall "$changes/ip_forward") = 0 && ${#bridges[@]} = 0 ]] || return 0
-    ! wants_forwarding || return 0
+    local name value rules
+    [ "$(recall "$changes/ip_forward")" = 0 ] || return 0
+    # Docker or virtual machines may have come to depend on it.
+    for name in /sys/class/net/*/bridge; do
+        name=$(basename "${name%/*}")
+        if [ ! -e "$changes/separation" ] || ! grep -qsF "conf/$name/" "$changes/with-forwarding"; then
+            say "keeping IP forwarding on until a reboot, because the bridge $name may need it"
+            return
+        fi
+    done
+    [ "$(configured 'ip_forward|conf/all/forwarding')" != 1 ] || return 0
     echo 0 >"$ipv4/ip_forward"
     while IFS=: read -r name value; do
         [ ! -e "$ipv4/$name" ] || echo "$value" >"$ipv4/$name"

@@ -15,7 +15,7 @@ describe_installation() {
   put kubelet, kubeadm and kubectl from ${from:-$mirror} into $binaries, and link kubectl if there is none
   run kubelet.service, and martlet-containerd.service, which is separate from any other containerd
   add $endpoint to /etc/hosts, turn on IP forwarding, and keep iptables rules and routes with martlet-network.timer
-  route packets between all interfaces of this machine, unless your FORWARD chain drops them
+  route between its present networks only if it does so now, and to later interfaces unless your FORWARD chain drops that
   admit clients to Services even if your INPUT or FORWARD rules ban them
   write to $settings, $state, $volumes, /etc/kubernetes, /var/lib/kubelet, /etc/cni/net.d and /opt/cni/bin
 END
@@ -33,6 +33,7 @@ record_start() {
     if [ ! -d "$changes" ]; then
         for directory in "${shared_directories[@]}"; do [ ! -d "$directory" ] || found+=("$directory"); done
         printf '%s\n' "${found[@]}" | put "$kept/found-directories"
+        [ "$(cat /proc/sys/net/ipv4/ip_forward)" = 1 ] || put "$changes/separation" <<<on
     fi
     remember "$changes/ip_forward" "$(cat /proc/sys/net/ipv4/ip_forward)"
     remember "$changes/route_localnet" "$(cat /proc/sys/net/ipv4/conf/all/route_localnet)"

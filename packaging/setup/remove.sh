@@ -2,7 +2,7 @@
 # The steps that undo `martlet setup`, wherever it has stopped.
 
 # Setup or the kubelet creates these if they are missing. Each comes before its parent.
-shared_directories=("$settings"{/kubelet.conf.d,} /etc/kubernetes{/pki,/manifests,} /var/lib/kubelet{/checkpoints,}
+shared_directories=("$settings"{/kubelet.conf.d,} /etc/kubernetes{/pki,/manifests,} /var/lib/kubelet{/checkpoints,/pki,}
     /opt/cni{/bin,} /etc/cni{/net.d,} /var/lib/cni{/results,} /usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},}
     /var/log/{pods,containers} "$binaries" "$state/containerd")
 
@@ -158,8 +158,9 @@ release_packages() {
 delete_cluster_data() {
     say "deleting $data"
     ! has_unit martlet.service || quietly systemctl disable --now martlet
-    delete "$data"/{log,etcd,pki,volumes,crashes.in-progress} \
+    delete "$data"/{log,etcd,pki,volumes/pvc-*,crashes.in-progress} \
         "$data"/{crashes,admin.kubeconfig,served.json,snapshots.json,strategies-in-use}{,.new}
+    remove_if_empty "$data/volumes"
     report_kept_files "$data"
     [ ! -e "$kept/own-config" ] || { rm -f "$config" && remove_if_empty "$(dirname "$config")"; }
 }

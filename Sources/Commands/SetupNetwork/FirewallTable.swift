@@ -115,7 +115,11 @@ struct FirewallTable: Sendable {
     /// - Parameter ports: The destination ports that the chain admits; nil for all.
     func widenedDenials(after chain: String, in builtIn: String, moves: Bool, ports: Set<UInt16>?) -> [Rule] {
         denials(in: placement(of: "-j \(chain)", in: builtIn, moves: moves).later).filter { denial in
-            if let ports, let denied = denial.matches.ports, ports.isDisjoint(with: denied) { return false }
+            if let ports, let denied = denial.matches.ports,
+                !denied.contains(where: { ports.contains(where: $0.contains) })
+            {
+                return false
+            }
             return !denial.matches.isExact
         }.map { $0.rule }
     }
@@ -153,7 +157,7 @@ struct FirewallTable: Sendable {
         var found: [Denial] = []
         var hasExceptions: Bool = false
         for rule in rules {
-            guard let target = rule.target, !target.hasPrefix(Self.ufwDefaults) else { continue }
+            guard let target = rule.target, outer?.excludes(rule.matches) != true else { continue }
             if target == "RETURN" {
                 if rule.matches.isExact, rule.matches.words.isEmpty { break }
                 hasExceptions = true
@@ -173,6 +177,8 @@ struct FirewallTable: Sendable {
         }
         return found
     }
+
+    func deniesTheRest(in chain: String) -> Bool { self[chain].contains { isFinal($0) } }
 
     private func isFinal(_ rule: Rule, depth: Int = 0) -> Bool {
         guard rule.matchesAll, let target = rule.target, depth < Self.depthMax else { return false }

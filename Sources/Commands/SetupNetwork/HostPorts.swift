@@ -44,6 +44,19 @@ struct HostPorts: Sendable {
     var podProcesses: Set<Int> = []
     /// Nil if the table cannot be read, which the repair of the pod network reports.
     var nat: FirewallTable?
+    /// The programs' ports of the last report, which stand in for an unreadable table.
+    var reported: Set<String> = []
+    /// The ports of pods that may be restarting, with the number of runs for which each still counts.
+    var held: [String: Int] = [:]
+
+    /// Two minutes of the timer.
+    private static let heldRuns: Int = 12
+
+    /// Takes over ``held`` from the previous run.
+    mutating func hold(_ earlier: [String: Int], at addresses: [String], confirmed: Set<String>) {
+        held = earlier.filter { $0.value > 1 }.mapValues { $0 - 1 }
+        for port in users(at: addresses, earlier: confirmed).pods { held[port] = Self.heldRuns }
+    }
 
     /// The ports that count only if the next run sees them too.
     var unconfirmed: [String] { Set(sockets.filter(\.mayBeClient).map(\.port)).sorted() }
@@ -52,13 +65,13 @@ struct HostPorts: Sendable {
     ///
     /// - Parameter earlier: The ``unconfirmed`` ports of the previous run.
     func taken(at addresses: [String], earlier: Set<String>) -> (all: String, byPods: String) {
-        let (ports, ofPods) = users(at: addresses, earlier: earlier)
+        let (ports, running) = users(at: addresses, earlier: earlier)
+        let ofPods: Set<String> = running.union(held.keys)
         return (Self.list(ports.union(ofPods)), Self.list(ofPods.subtracting(ports)))
     }
 
     /// Returns the value of ``SetupAnnotations/otherPorts``.
     func taken(atOther addresses: Set<String>, earlier: Set<String>) -> String {
-        guard !addresses.isEmpty else { return "" }
         let everywhere: Set<String> = users(at: [], earlier: earlier).programs
         let lines: [(String, Set<String>)] =
             [(MachinePorts.anyAddress, everywhere)]
@@ -67,7 +80,8 @@ struct HostPorts: Sendable {
     }
 
     private func users(at addresses: [String], earlier: Set<String>) -> (programs: Set<String>, pods: Set<String>) {
-        var ports: Set<String> = Set(nat?.forwardedPorts(at: addresses.compactMap { IPAddress($0) }) ?? [])
+        var ports: Set<String> =
+            nat.map { Set($0.forwardedPorts(at: addresses.compactMap { IPAddress($0) }).ports) } ?? reported
         var ofPods: Set<String> = []
         let hosts: [String] = ["*", "0.0.0.0", "::"] + addresses + addresses.map { "::ffff:\($0)" }
         for socket in sockets where hosts.contains(socket.host) {
@@ -93,11 +107,23 @@ struct HostPorts: Sendable {
         ports.sorted { ($0.utf8.count, $0) < ($1.utf8.count, $1) }.joined(separator: ",")
     }
 
+    /// Returns the command that deletes the rules of pods that are gone, as after a reboot with saved rules.
+    ///
+    /// - Parameter attachments: Read after the table, since a pod gets its address before its rules.
+    static func cleanup(ofNAT table: FirewallTable, _ attachments: [Attachment]) -> HostCommand? {
+        guard attachments.allSatisfy({ !$0.container.isEmpty }) else { return nil }
+        let stale: [FirewallTable.Rule] = table["CNI-HOSTPORT-DNAT"].filter { rule in
+            rule.isOfPod && !attachments.contains { rule.text.contains($0.container) }
+        }
+        return table.command(table.changes(deleting: stale))
+    }
+
     /// Returns the calls of the plugin that restore the pods' host ports, which a reload of the firewall deletes.
     func repairs(ofNAT table: FirewallTable) -> [HostCommand] {
-        attachments.filter { attachment in
+        let hasJump: Bool = table["PREROUTING"].contains { $0.target == "CNI-HOSTPORT-DNAT" }
+        return attachments.filter { attachment in
             !attachment.mappings.isEmpty
-                && !table["CNI-HOSTPORT-DNAT"].contains { $0.text.contains(attachment.container) }
+                && !(hasJump && table["CNI-HOSTPORT-DNAT"].contains { $0.text.contains(attachment.container) })
         }.map { attachment in
             let settings: KeyValuePairs<String, Value> = [
                 "cniVersion": .string("0.4.0"), "name": .string("martlet"), "type": .string("portmap"),

@@ -93,7 +93,7 @@ struct PodNetwork: Sendable {
         let toPods: [String] = isInUse ? peers.map { "-s \($0.pods)" } + fromNodes : []
         let forward: [String] =
             ["\(fromPods) -j ACCEPT", "-d \(pods) -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT"]
-            + toPods.map { "\($0) -d \(pods) -j ACCEPT" } + separations
+            + toPods.map { "\($0) -d \(pods) -j ACCEPT" } + (table.deniesTheRest(in: "FORWARD") ? [] : separations)
         return table.command(
             table.changes(filling: "MARTLET-INPUT", with: input, from: "INPUT", moves: isInUse)
                 + table.changes(filling: "MARTLET-FORWARD", with: forward, from: "FORWARD", moves: isInUse))

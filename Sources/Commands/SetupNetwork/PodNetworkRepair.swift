@@ -15,7 +15,7 @@ package struct PodNetworkRepair: Sendable {
 
     let node: String
     let pods: IPv4Range
-    /// The directory of the files `server`, `nodes`, `members`, `udp-ports`, `ip_forward` and `with-forwarding`.
+    /// The directory of the files that setup and earlier runs have written.
     let records: String
     /// The kubelet's, which does not exist before the node has joined.
     let kubeconfig: String
@@ -42,17 +42,15 @@ package struct PodNetworkRepair: Sendable {
         var annotations: [String: String] = [:]
         let network: PodNetwork? = await problems.attempt("the pod network is not checked") { try await readNetwork() }
         let ports: HostPorts? = await problems.attempt("the machine's ports are not checked") {
-            let found: HostPorts = try await HostPorts.read()
-            let addresses: [String] = own.flatMap { BalancingNode($0) }?.addresses ?? []
-            let earlier: Set<String> = Set(try record("udp-ports"))
-            let taken = found.taken(at: addresses, earlier: earlier)
-            if let others = network?.host.ownAddresses.subtracting(addresses) {
-                annotations[SetupAnnotations.otherPorts] = found.taken(atOther: others, earlier: earlier)
-            }
-            annotations[SetupAnnotations.hostPorts] = taken.all
-            annotations[SetupAnnotations.podPorts] = taken.byPods
-            try Files.update("\(records)/udp-ports", lines: found.unconfirmed)
-            return found
+            try await readPorts(of: own.flatMap { BalancingNode($0) }, network?.host, into: &annotations)
+        }
+        if ports?.nat?.forwardedPorts(at: network?.host.ownAddresses.compactMap { IPAddress($0) } ?? []).isComplete
+            == false
+        {
+            problems.add([
+                "the firewall forwards more than \(FirewallTable.forwardedPortsMax) ports, so its widest ranges are not "
+                    + "checked: give Services no port in them"
+            ])
         }
         if let network {
             await repair(network, ports, &problems)
@@ -65,6 +63,30 @@ package struct PodNetworkRepair: Sendable {
 
     private func record(_ name: String) throws(FileError) -> [String] { try Files.lines(of: "\(records)/\(name)") }
 
+    private func readPorts(
+        of own: BalancingNode?, _ host: HostNetwork?, into annotations: inout [String: String]
+    ) async throws -> HostPorts {
+        var found: HostPorts = try await HostPorts.read()
+        let addresses: [String] = own?.addresses ?? []
+        let earlier: Set<String> = Set(try record("udp-ports"))
+        var held: [String: Int] = [:]
+        for words in try record("pod-ports").map({ $0.split(separator: " ") }) where words.count == 2 {
+            held[String(words[0])] = Int(words[1])
+        }
+        found.reported = own?.machinePorts ?? []
+        found.hold(held, at: addresses, confirmed: earlier)
+        let taken = found.taken(at: addresses, earlier: earlier)
+        annotations[SetupAnnotations.hostPorts] = taken.all
+        annotations[SetupAnnotations.podPorts] = taken.byPods
+        // kube-proxy serves node ports on loopback too.
+        if found.nat != nil, let others = host?.ownAddresses.subtracting(addresses).union(["127.0.0.1"]) {
+            annotations[SetupAnnotations.otherPorts] = found.taken(atOther: others, earlier: earlier)
+        }
+        try Files.update("\(records)/udp-ports", lines: found.unconfirmed)
+        try Files.update("\(records)/pod-ports", lines: found.held.map { "\($0.key) \($0.value)" }.sorted())
+        return found
+    }
+
     private func readNetwork() async throws -> PodNetwork {
         PodNetwork(
             node: node, pods: pods, nodes: try record("nodes").compactMap(KnownNode.init(line:)),
@@ -74,7 +96,7 @@ package struct PodNetworkRepair: Sendable {
 
     /// The record has lines such as `conf/eth0/forwarding:0`.
     private func forwardedBefore() throws(FileError) -> [String: Bool] {
-        guard try record("ip_forward") == ["0"] else { return [:] }
+        guard try record("separation") == ["on"] else { return [:] }
         var devices: [String: Bool] = [:]
         for parts in try record("with-forwarding").map({ $0.split(separator: "/").map(String.init) }) {
             guard parts.count == 3, !["all", "default", "lo"].contains(parts[1]) else { continue }
@@ -94,6 +116,9 @@ package struct PodNetworkRepair: Sendable {
         problems.add(ofFilter ?? [])
         if let nat = await problems.attempt("", { try await Firewall.ip.table("nat") }) {
             if let command = network.changes(ofNAT: nat) { commands.append(command) }
+            await problems.attempt {
+                if let command = HostPorts.cleanup(ofNAT: nat, try HostPorts.attachments()) { commands.append(command) }
+            }
             commands += ports?.repairs(ofNAT: nat) ?? []
         }
         await problems.attempt { try writeConfiguration(network) }

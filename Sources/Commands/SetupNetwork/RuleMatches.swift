@@ -40,11 +40,21 @@ struct RuleMatches: Sendable {
 
     var words: [String] { clauses.flatMap(\.words) }
 
-    /// The destination ports; nil for all ports, a range or a negation.
-    var ports: [UInt16]? {
+    /// The destination ports; nil for all ports or a negation.
+    var ports: [ClosedRange<UInt16>]? {
         guard let list = (value(of: "--dport") ?? value(of: "--dports"))?.split(separator: ",") else { return nil }
-        let numbers: [UInt16] = list.compactMap { UInt16($0) }
-        return numbers.count == list.count ? numbers : nil
+        let ranges: [ClosedRange<UInt16>] = list.compactMap { item in
+            let ends: [UInt16] = item.split(separator: ":").compactMap { UInt16($0) }
+            guard let first = ends.first, let last = ends.last, first <= last else { return nil }
+            return first...last
+        }
+        return ranges.count == list.count ? ranges : nil
+    }
+
+    /// Whether no packet matches both, because of their protocols.
+    func excludes(_ other: RuleMatches) -> Bool {
+        guard let own = value(of: "-p"), let others = other.value(of: "-p") else { return false }
+        return own != others
     }
 
     /// Returns nil if the option is missing or negated.

@@ -4,7 +4,7 @@ import Wire
 /// A real node, whose addresses Services can use.
 package struct BalancingNode: Equatable, Sendable {
     /// SSH, the API server and the kubelet have them also while they restart.
-    private static let reservedPorts: Set<String> = ["22/TCP", "6443/TCP", "10250/TCP"]
+    static let reservedPorts: Set<String> = ["22/TCP", "6443/TCP", "10250/TCP"]
 
     package let name: String
     package let addresses: [String]

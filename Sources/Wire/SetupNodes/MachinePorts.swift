@@ -8,6 +8,7 @@ package struct MachinePorts: Sendable {
 
     /// Ports such as `22/TCP`.
     private var byAddress: [String: Set<String>] = [:]
+    /// At any address, with those of pods.
     package private(set) var all: Set<String>
 
     /// Returns nil if the node reports no ports.
@@ -16,12 +17,13 @@ package struct MachinePorts: Sendable {
         guard others != nil || object.metadata.annotation(SetupAnnotations.hostPorts) != nil,
             let node = BalancingNode(object)
         else { return nil }
-        all = node.machinePorts
+        all = node.machinePorts.union(node.podPorts)
         for line in (others ?? "").split(separator: "\n") {
             let words: [String] = line.split { $0 == " " || $0 == "," }.map(String.init)
             if let address = words.first { byAddress[address] = Set(words.dropFirst()) }
             all.formUnion(words.dropFirst())
         }
+        byAddress[Self.anyAddress, default: []].formUnion(BalancingNode.reservedPorts)
         for address in node.addresses { byAddress[address] = node.machinePorts }
     }
 

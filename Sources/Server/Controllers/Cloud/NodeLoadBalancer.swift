@@ -7,15 +7,13 @@ import Wire
 ///
 /// kube-proxy redirects all ports of a Service at each of its addresses. So a Service gets a node's address only if all
 /// its ports are free there. The machine's own programs come first, and then the Service that has the port already.
-/// A port is granted when it is first served, and stays granted until the Service drops it. A pod that had the port
-/// before may only be restarting, so it gets the port back.
+/// A port is granted when it is first served, and stays granted until the Service drops it.
 struct NodeLoadBalancer: Sendable {
     private typealias Place = (node: BalancingNode, address: String)
 
     /// A warning is repeated before its event expires.
     private static let reminderPause: Duration = .seconds(1800)
     private static let problemsMax: Int = 3
-    private static let podFirstPrefix: String = "pod-first."
 
     var service: CoreV1.Service
     var now: Timestamp
@@ -53,33 +51,7 @@ struct NodeLoadBalancer: Sendable {
     }
 
     private static func isOwn(_ condition: MetaV1.Condition) -> Bool {
-        condition.type == PortsOnNodes.conditionType
-            || NodePortKey(conditionType: String(condition.type.trimmingPrefix(podFirstPrefix))) != nil
-    }
-
-    private static func podFirstType(_ port: String, at address: String) -> String {
-        podFirstPrefix + NodePortKey(port, at: address).conditionType
-    }
-
-    private func wasPodFirst(_ port: String, at address: String) -> Bool {
-        service.status.conditions.find(Self.podFirstType(port, at: address)) != nil
-    }
-
-    /// The types of the conditions that record where a pod had a port before this Service.
-    private var podFirstTypes: [String] {
-        let own = PortsOnNodes(service)
-        let recorded: Set<String> = Set(service.status.conditions.map(\.type))
-        var types: Set<String> = []
-        for port in service.spec.ports.map(\.onNodes) {
-            for node in nodes {
-                for address in node.addresses {
-                    let type: String = Self.podFirstType(port, at: address)
-                    let isFirst: Bool = node.podPorts.contains(port) && !own.holds(port, at: address)
-                    if isFirst || recorded.contains(type) { types.insert(type) }
-                }
-            }
-        }
-        return types.sorted()
+        condition.type == PortsOnNodes.conditionType || NodePortKey(conditionType: condition.type) != nil
     }
 
     /// The addresses that the Service asks for.
@@ -115,9 +87,6 @@ struct NodeLoadBalancer: Sendable {
 
     private func conflict(on node: BalancingNode, at address: String, _ own: PortsOnNodes) -> String? {
         for port in service.spec.ports.map(\.onNodes) {
-            if node.podPorts.contains(port), wasPodFirst(port, at: address) {
-                return "port \(port) is in use by a pod on node \(node.name): choose another one"
-            }
             let user: String? =
                 node.machinePorts.contains(port) ? "on node \(node.name)" : earlierUser(of: port, (node, address), own)
             if let user { return "port \(port) is in use \(user): choose another one" }
@@ -213,7 +182,6 @@ struct NodeLoadBalancer: Sendable {
         var own = [condition(PortsOnNodes.conditionType, isServed, isServed ? "Assigned" : "Refused", message)]
         own += grants.map { condition($0.key.conditionType, $0.value, $0.value ? "Granted" : "InUse", "") }
             .sorted { $0.type < $1.type }
-        own += podFirstTypes.map { condition($0, true, "PodWasFirst", "") }
         return own == present.filter(Self.isOwn) ? present : present.filter { !Self.isOwn($0) } + own
     }
 
