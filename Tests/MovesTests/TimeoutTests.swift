@@ -65,6 +65,17 @@ struct TimeoutTests {
         #expect(!command.hasSucceeded && world.removals == 0 && command.plan?.conditions.count == 1)
     }
 
+    @Test("keeps the last proven pod while its replacement is in its probation", arguments: [1, 2])
+    func overdueProbation(replicas: Int) async throws {
+        let workload = try ModelWorkload("w0", replicas: replicas, cpu: "500m", allowsSurge: true, minReadySeconds: 20)
+        let world = try await RebalancingWorld(seed: 1, nodes: 3, [workload])
+        try await world.run(seconds: 25)
+        world.forbidsNodeNames = true
+        let command = world.startCommand(draining: workload.pods.map(\.spec.nodeName), probation: 30, timeout: 40)
+        try await world.run(seconds: 60) { command.result != nil || workload.availablePods(now: $0.now).isEmpty }
+        #expect(!workload.availablePods(now: world.now).isEmpty && command.hasSucceeded, "\(command.output)")
+    }
+
     @Test("reserves the waits that a budget causes", arguments: [(1, false, 235), (1, true, 205), (5, false, 0)])
     func budget(count: Int, includesEnding: Bool, evictsAfter: Int) {
         let waits = PodDeadline.BudgetWaits(count: count, start: .seconds(60), includesEnding: includesEnding)

@@ -9,7 +9,7 @@ import Testing
     private struct Cluster {
         var contents = ClusterContents()
         /// Without noise.
-        private var usage: [PodName: UsedAmounts] = [:]
+        var usage: [PodName: UsedAmounts] = [:]
         private var random: SeededRandom
 
         init(seed: UInt64) {

@@ -52,6 +52,13 @@ extension CommandRun {
                 waits: waits[move.uid] ?? PodDeadline.BudgetWaits())
             cluster.request.deadlines[move.uid] = deadline
             guard pod.isServing else { continue }
+            if deadline.evictsAfter == .zero,
+                let index = report.pods.firstIndex(where: {
+                    $0.uid == move.uid && $0.way == .surge && $0.reason.isEmpty
+                })
+            {
+                report.pods[index].reason = "to finish within --timeout, it is evicted instead if its budget allows"
+            }
             let least: (probation: Duration, evictsAfter: Duration) = report.haste ?? (settings.probation, timeout)
             report.haste = (
                 deadline.probation(least.probation, after: .zero), min(least.evictsAfter, deadline.evictsAfter)
@@ -67,10 +74,10 @@ extension CommandRun {
             let starts: [Duration] = selected.compactMap { pod in
                 pod.status.startTime.flatMap { start in pod.trueReadyCondition?.lastTransitionTime.map { $0 - start } }
             }
-            // A longer time shows a later change of readiness, or a start that no drain could wait for.
+            // A longer time shows a later change of readiness. If no start is known, there is no time to spare.
             let waits: PodDeadline.BudgetWaits = PodDeadline.BudgetWaits(
                 count: (budget.uids.count - 1) / max(1, budget.allowed),
-                start: starts.filter { $0 < timeout }.reduce(.zero, max),
+                start: max(.zero, starts.filter { $0 < timeout }.max() ?? timeout),
                 includesEnding: selected.contains { $0.metadata.controllerReference?.kind != "ReplicaSet" })
             for uid in budget.uids { found[uid] = waits }
         }

@@ -16,6 +16,8 @@ struct PodDeadline: Equatable, Sendable {
 
     /// From then on, it is evicted without waiting for a replacement, unless that causes unaccepted downtime.
     let evictsAfter: Duration
+    /// Whether a disruption budget limits how many pods leave at once.
+    let isPaced: Bool
     /// Together, the probations of a workload take at most half of the time that is not reserved.
     private let probationMax: Duration
     /// A replacement that is late still gets this, since the old pod may be the last one that serves.
@@ -31,6 +33,7 @@ struct PodDeadline: Equatable, Sendable {
         probationEnd = max(least, timeout - ending)
         let wait: Duration = waits.start + (waits.includesEnding ? ending : Self.margin)
         evictsAfter = max(.zero, min(timeout / 2, probationEnd) - wait * waits.count)
+        isPaced = waits.count > 0
         probationMin = least / count
         probationMax = max(least, (timeout - ending * count) / 2) / count
     }

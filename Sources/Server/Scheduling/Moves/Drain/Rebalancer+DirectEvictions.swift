@@ -27,6 +27,7 @@ extension Rebalancer {
     /// How many other pods of its workload must be ready; nil if it has to wait.
     private mutating func readyMin(toEvict pod: LeavingPod, _ why: UnplacedPods.DirectEviction) async -> Int? {
         let accepted: Set<String> = progress.request.options.acceptedOutages ?? []
+        let isPaced: Bool = progress.request.deadlines[pod.move.uid]?.isPaced == true
         var group: [LeavingPod] = []
         // The first eviction of a group strands a replacement unless the others follow.
         if case .together(let moves) = why {
@@ -34,7 +35,7 @@ extension Rebalancer {
         }
         var readyMin: Int?
         for member in group + [pod] {
-            switch progress.unplaced.way(of: member, directly: why, accepted: accepted) {
+            switch progress.unplaced.way(of: member, directly: why, accepted: accepted, isPaced: isPaced) {
             case .eviction(let count): readyMin = count
             case .surge: return nil
             case .needed(let message), .refused(let message):

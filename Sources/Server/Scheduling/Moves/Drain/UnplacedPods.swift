@@ -126,7 +126,7 @@ struct UnplacedPods {
     }
 
     /// Never returns a surge.
-    func way(of pod: LeavingPod, directly why: DirectEviction, accepted: Set<String>) -> Way {
+    func way(of pod: LeavingPod, directly why: DirectEviction, accepted: Set<String>, isPaced: Bool) -> Way {
         if let refusal = workloads[pod.owner]?.refusal { return .refused(refusal) }
         if let lost = pod.outages.first(where: { !accepted.contains($0) }) {
             return .needed("an eviction would cause downtime of \(lost)")
@@ -135,8 +135,8 @@ struct UnplacedPods {
             return .eviction(readyMin: 0)
         }
         let needed: Int = majority(of: pod) ?? 1
-        // Evicting all but the last ready pod would not empty the node.
-        let helps: Bool = why != .overdue || pod.servingElsewhere > 0
+        // Evicting all but the last ready pod would not empty the node. Under a budget, it saves a round.
+        let helps: Bool = why != .overdue || pod.servingElsewhere > 0 || isPaced && getsReplacements(pod.owner)
         return pod.serving > needed && helps
             ? .eviction(readyMin: needed) : .needed("an eviction may cause downtime of \(workload)")
     }

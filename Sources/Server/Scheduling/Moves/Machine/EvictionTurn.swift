@@ -31,11 +31,11 @@ struct EvictionTurn {
     let readyMin: Int
     let request: RebalanceRequest
     let now: Timestamp
-    /// UID of the pod's controller, for an eviction that waits for no replacement. A detached pod does not name it.
+    /// UID of the pod's controller, for an eviction that waits only for `readyMin`. A detached pod does not name it.
     var directOwner: String?
 
     private var replicas: Int { workload.replicas }
-    private var probation: Duration { directOwner == nil ? request.probation(of: move, now: now) : .zero }
+    private var probation: Duration { max(request.probation(of: move, now: now), .seconds(workload.minReadySeconds)) }
     private var isNeeded: Bool { replicas > 1 || readyMin > 0 }
 
     /// Returns why the pod has to wait. Otherwise, the pod may be left with a mark.
@@ -92,8 +92,9 @@ struct EvictionTurn {
         if let other = others.first(where: isMarked) {
             return Obstacle(message: "another run is evicting \(other.metadata.name)")
         }
-        return others.first { isOnProbation($0, beside: pod) }
-            .map { Obstacle(message: "\($0.metadata.name) is in its probation") }
+        let unproven: [CoreV1.Pod] = others.filter { isOnProbation($0, beside: pod) }
+        if directOwner != nil, others.count - unproven.count >= readyMin { return nil }
+        return unproven.first.map { Obstacle(message: "\($0.metadata.name) is in its probation") }
     }
 
     /// Whether a pod was made during this run, from the same template. It shows what admission does even if a full quota

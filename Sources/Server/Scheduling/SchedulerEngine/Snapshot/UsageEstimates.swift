@@ -20,12 +20,17 @@ struct UsageEstimates {
     private var byOwner: [String: Mean] = [:]
     /// The ReplicaSets of a Deployment are one workload.
     private var byWorkload: [PodName: Mean] = [:]
+    /// For the pods that only their node's sample includes: an equal part of what its other pods do not explain.
+    private var unexplained: [PodName: UsedAmounts] = [:]
     /// The part of their requests that the measured pods use.
     private var ratio: UsedAmounts = .one
 
     /// - Complexity: O(pods).
     init(_ usage: ClusterUsage, _ table: borrowing NodeTable) {
         self.usage = usage
+        for (node, pods) in usage.podsInOverhead {
+            for pod in pods { unexplained[pod] = usage.overhead[node, default: .zero] / Double(pods.count) }
+        }
         guard !usage.pods.isEmpty else { return }
         var used: UsedAmounts = .zero
         var requested: UsedAmounts = .zero
@@ -52,7 +57,10 @@ struct UsageEstimates {
         return mean.value
     }
 
-    func used(by pod: PodEntry) -> UsedAmounts { usage.pods[pod.description.name] ?? expected(of: pod.podClass) }
+    func used(by pod: PodEntry) -> UsedAmounts {
+        usage.pods[pod.description.name]
+            ?? pointwiseMax(expected(of: pod.podClass), unexplained[pod.description.name] ?? .zero)
+    }
 
     /// What a pod adds to the ``overhead(of:)`` a node.
     func used(by pod: PodEntry, on node: NodeDescription) -> UsedAmounts {
