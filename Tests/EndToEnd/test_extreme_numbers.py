@@ -1,9 +1,7 @@
 """No number in a stored object ends the server, whose controllers, scheduler and simulated nodes compute with it."""
 
 import base64
-import contextlib
 import functools
-import http.client
 import itertools
 import json
 import random
@@ -11,59 +9,32 @@ import subprocess
 
 import pytest
 
+from extreme_cluster import (
+    ANY_POD,
+    DEFAULT,
+    DEPLOYMENTS,
+    create,
+    deploy,
+    patch,
+    prepare,
+    read,
+    reporting_crashes,
+    roll_out,
+    start,
+    status_when,
+)
 from extremes import BASES, NAMED, NEVER_STORED, changed, changes, find, numbers, schemas_of, version_path
 from members import ask, connect
-from plane import ControlPlane
 from readable import check_readable
 from seeds import seeds
 from waiting import eventually
 
-DEFAULT = "/api/v1/namespaces/default"
-DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
-SIMULATED = {"kubernetes.io/hostname": "node-1"}
-ANY_POD = {"containers": [{"name": "a", "image": "c"}]}
 TIMES = NAMED["Time"] + NAMED["MicroTime"]
 #: Objects with several extreme values, for each base.
 COMBINATIONS = 3
 INT32_MAX, INT64_MAX = 2**31 - 1, 2**63 - 1
 HUGE = ["17179869184Mi", "5Ei", str(INT64_MAX), "1e100"]
 AUTOSCALERS = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers"
-
-
-def create(connection, path, name, **fields):
-    status, body = ask(connection, "POST", path, {"metadata": {"name": name}, **fields})
-    assert status == 201, body
-
-
-def roll_out(connection, name):
-    """Returns when a new Deployment runs. Controllers, scheduler and nodes have then seen what was stored before."""
-    container = {"name": "a", "image": "c", "resources": {"requests": {"cpu": "1m"}}}
-    pod = {"containers": [container], "priorityClassName": "important", "nodeSelector": SIMULATED}
-    template = {"metadata": {"labels": {"app": name}}, "spec": pod}
-    create(connection, DEPLOYMENTS, name, spec={"selector": {"matchLabels": {"app": name}}, "template": template})
-    eventually(lambda: ask(connection, "GET", f"{DEPLOYMENTS}/{name}")[1]["status"]["readyReplicas"], 300)
-
-
-def prepare(connection, pods_max):
-    create(connection, "/apis/scheduling.k8s.io/v1/priorityclasses", "important", value=1000)
-    create(
-        connection, "/apis/resource.k8s.io/v1/deviceclasses", "gpu", spec={"extendedResourceName": "example.com/gpu"}
-    )
-    eventually(lambda: ask(connection, "GET", "/api/v1/nodes/node-1")[0] == 200)
-    node = ask(connection, "GET", "/api/v1/nodes/node-1")[1]
-    node["metadata"]["labels"]["simulated.martlet.dev/gpus"] = "4"
-    del node["metadata"]["resourceVersion"]
-    assert ask(connection, "PUT", "/api/v1/nodes/node-1", node)[0] == 200
-    # Limits what workloads with two billion replicas create.
-    unimportant = {"matchExpressions": [{"scopeName": "PriorityClass", "operator": "DoesNotExist"}]}
-    create(
-        connection,
-        DEFAULT + "/resourcequotas",
-        "pods",
-        spec={"hard": {"pods": str(pods_max)}, "scopeSelector": unimportant},
-    )
-    eventually(lambda: ask(connection, "GET", DEFAULT + "/resourcequotas/pods")[1]["status"]["used"])
-    roll_out(connection, "first")
 
 
 def write(connection, base, stored):
@@ -85,13 +56,6 @@ def write(connection, base, stored):
         if status != 200:
             return path, body["message"]
     return path, None
-
-
-def patch(connection, path, content):
-    headers = {"Authorization": "Bearer admin-token", "Content-Type": "application/merge-patch+json"}
-    connection.request("PATCH", path, json.dumps(content), headers)
-    response = connection.getresponse()
-    return response.status, json.loads(response.read())
 
 
 def store(plane, connection, base, names, obstacles, seed):
@@ -136,22 +100,6 @@ def signing_request():
     return base64.b64encode(subprocess.run(words, check=True, capture_output=True).stdout).decode()
 
 
-def start(folder):
-    return ControlPlane(
-        folder,
-        *("--simulated-nodes", "3", "--unsafe-no-fsync=true"),
-        *("--runtime-config", "api/all=true", "--feature-gates", "AllAlpha=true,AllBeta=true"),
-    ).start()
-
-
-@contextlib.contextmanager
-def reporting_crashes(plane, folder):
-    try:
-        yield
-    except (OSError, http.client.HTTPException):
-        pytest.fail(f"status {plane.process.poll()}: {(folder / 'stderr.txt').read_text()[-2000:]}")
-
-
 @pytest.mark.parametrize("seed", seeds([1]))
 @pytest.mark.parametrize("group", BASES)
 def test_the_server_survives(tmp_path, group, seed):
@@ -187,15 +135,6 @@ def cluster(tmp_path):
     assert plane.stop() == 0
 
 
-def read(connection, path):
-    return ask(connection, "GET", path)[1]
-
-
-def status_when(connection, path, check):
-    """Waits until the status of an object passes a check."""
-    return eventually(lambda: check(status := read(connection, path)["status"]) and status)
-
-
 def requesting(*amounts, **spec):
     """A pod's spec with a container for each amount of memory."""
     containers = [
@@ -203,12 +142,6 @@ def requesting(*amounts, **spec):
         for index, amount in enumerate(amounts)
     ]
     return {"containers": containers, **spec}
-
-
-def deploy(connection, name, pod, annotations=None, **spec):
-    template = {"metadata": {"labels": {"app": name}, "annotations": annotations}, "spec": pod}
-    spec |= {"selector": {"matchLabels": {"app": name}}, "template": template}
-    create(connection, DEPLOYMENTS, name, spec=spec)
 
 
 def autoscaler(name, chance):

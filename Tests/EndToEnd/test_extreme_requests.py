@@ -10,10 +10,7 @@ import urllib.parse
 import pytest
 
 from etcd import serve
-from extremes import BASES, changed, changes, mixtures
-from members import ask, connect
-from seeds import seeds
-from test_extreme_numbers import (
+from extreme_cluster import (
     ANY_POD,
     DEFAULT,
     DEPLOYMENTS,
@@ -27,6 +24,9 @@ from test_extreme_numbers import (
     start,
     status_when,
 )
+from extremes import BASES, changed, changes, mixtures
+from members import ask, connect
+from seeds import seeds
 
 INT64 = [2**63 - 1, 2**63 - 2, -(2**63), 2**31 - 1, -(2**31), -1, 0]
 INTEGERS = [*INT64, 2**63, 2**64 - 1]

@@ -127,13 +127,13 @@ def test_slow_bodies_keep_no_seats_and_are_limited_by_user(server, connect):
     assert other.status() == 201
 
 
-def test_one_user_cannot_take_all_bulk_calls(connect):
+def test_many_open_bulk_calls_block_no_write(connect):
     client = connect("dan", window=65535)
     for _ in range(129):
         client.send(BULK + "Submit", GRPC, "POST")
-    assert (HEADERS, True) in client.frames()
-    frames = connect("other", window=65535).write_batch().frames()
-    assert [next(frames), next(frames)] == [(HEADERS, False), (DATA, False)]
+    for user in ("dan", "other"):
+        frames = connect(user, window=65535).write_batch().frames()
+        assert [next(frames), next(frames)] == [(HEADERS, False), (DATA, False)]
 
 
 @pytest.mark.parametrize("method", ["Write", "Submit"])
