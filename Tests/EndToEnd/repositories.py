@@ -119,6 +119,9 @@ def serving(directory):
         def __init__(self, *arguments):
             super().__init__(*arguments, directory=directory)
 
+        def guess_type(self, path):
+            return "application/vnd.oci.image.manifest.v1+json" if "/manifests/" in path else super().guess_type(path)
+
         def do_GET(self):
             requests.append(self.path)
             if self.path.startswith("/moved/"):

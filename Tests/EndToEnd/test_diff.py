@@ -6,9 +6,8 @@ import subprocess
 
 import pytest
 
+from changes import CLAIM, Change, deployment
 from repositories import (
-    RENDERERS,
-    Repository,
     application,
     boat,
     boat_definition,
@@ -20,57 +19,6 @@ from repositories import (
 )
 
 pytestmark = needs_renderers
-
-
-def deployment(container="{name: web, image: 'web:1'}", spec="", app="web", kind="Deployment", name="web"):
-    return manifest(
-        kind,
-        name,
-        f"""\
-spec:
-  selector: {{matchLabels: {{app: {app}}}}}
-  template:
-    metadata: {{labels: {{app: {app}}}}}
-    spec: {{containers: [{container}]}}
-  {spec}""",
-        "apps/v1",
-    )
-
-
-CLAIM = manifest(
-    "PersistentVolumeClaim", "data", "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}"
-)
-
-
-class Change(Repository):
-    """A repository with its earlier version in ../old. A file with the text None is removed."""
-
-    def __init__(self, home, old, edits):
-        write(home / "old", old)
-        super().__init__(home, {name: text for name, text in {**old, **edits}.items() if text is not None})
-
-    def diff(self, *words):
-        earlier = [] if {"--base", "--previous"} & set(words) else ["--previous", "../old"]
-        return self.run(*words, *earlier, program="martlet", command="diff", path=f"{RENDERERS}:{os.environ['PATH']}")
-
-    def objects(self, *words, status=1):
-        """Returns lines such as `changed Deployment web: spec.replicas !restart`."""
-        done = self.diff(*words, "--output", "json")
-        assert done.returncode == status, done.stdout + done.stderr
-        self.report = json.loads(done.stdout)
-        return sorted(
-            " ".join(
-                [
-                    one["change"],
-                    one["kind"],
-                    one["name"] + ":",
-                    *(field["path"] for field in one["fields"]),
-                    *sorted({"!" + mark["mark"] for mark in one["marks"]}),
-                ]
-            )
-            for unit in self.report["units"]
-            for one in unit["objects"]
-        )
 
 
 def test_spelling_defaults_and_moved_files_are_no_change(tmp_path):
@@ -91,7 +39,7 @@ def test_spelling_defaults_and_moved_files_are_no_change(tmp_path):
             "web.yaml": deployment(
                 "{resources: {limits: {cpu: 500m, memory: 1024Mi}}, image: 'web:1', name: web, "
                 "imagePullPolicy: IfNotPresent}",
-                "replicas: 1",
+                "revisionHistoryLimit: 10",
             ),
             "service.yaml": ports % "{name: b, port: 2, protocol: TCP}, {name: a, port: 1, targetPort: 1}",
             "secret.yaml": manifest("Secret", "key", "  namespace: default\ntype: Opaque\ndata: {a: dGV4dA==}"),

@@ -128,11 +128,12 @@ def test_rendered_applications_deploy_charts_for_each_environment(tmp_path):
 def test_values_that_only_the_cluster_has_excuse_what_is_missing(tmp_path):
     hidden = {"valuesFrom": [{"kind": "Secret", "name": "elsewhere"}]}
     repository = Repository(tmp_path, {**chart("charts/web", "port: 0"), "flux/release.yaml": helm_release(hidden)})
-    assert found(repository, ".") == [PORT + "?"]
+    incomplete = "flux/release.yaml:6 not-rendered?"
+    assert found(repository, ".") == [PORT + "?", incomplete]
     write(repository.root, {"flux/release.yaml": helm_release({**hidden, "values": {"port": 80000}})})
-    assert found(repository, ".") == [PORT]
+    assert found(repository, ".") == [PORT, incomplete]
     write(repository.root, {"charts/web/templates/a.yaml": '{{ required "set it" .Values.host }}'})
-    assert found(repository, ".") == ["charts/web/Chart.yaml:1 not-rendered?"]
+    assert found(repository, ".") == ["charts/web/Chart.yaml:1 not-rendered?", incomplete]
     write(repository.root, {"flux/release.yaml": helm_release({})})
     assert found(repository, ".") == ["charts/web/templates/a.yaml:1 build-failed"]
 
@@ -164,7 +165,12 @@ def test_the_values_of_a_second_source(tmp_path):
             "argocd/gone.yaml": sources("gone", {"chart": "remote"}),
         },
     )
-    assert found(repository, ".") == ["argocd/gone.yaml:5 missing-path", PORT, "live/broken.yaml:2 syntax"]
+    assert found(repository, ".") == [
+        "argocd/broken.yaml:1 not-rendered?",
+        "argocd/gone.yaml:5 missing-path",
+        PORT,
+        "live/broken.yaml:2 syntax",
+    ]
 
 
 def test_the_setting_takes_patterns(tmp_path):

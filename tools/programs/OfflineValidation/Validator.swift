@@ -94,6 +94,11 @@ package final class Validator {
         return ObjectComparison(from: versions[0], to: versions[1]).changes
     }
 
+    /// Returns the fields of a new object.
+    package func fields(of manifest: Manifest) -> [FieldChange] {
+        ObjectComparison(adding: ObjectVersion(manifest, type: nil)).changes
+    }
+
     /// Checks a single unit.
     package static func check(
         _ entries: [ManifestReader.Entry], previous: [Manifest] = [], settings: Settings = Settings()

@@ -19,6 +19,8 @@ extension ConfigurationFile {
 }
 
 extension Value {
+    var isUnset: Bool { [Value.null, .string(""), .list([]), .map(ValueMap())].contains(self) }
+
     /// A string, a number or a Boolean as text.
     var scalarText: String? {
         switch self {
@@ -26,6 +28,21 @@ extension Value {
         case .int, .double, .bool: String(decoding: json, as: UTF8.self)
         default: nil
         }
+    }
+}
+
+extension ValueMap {
+    /// Returns the keys that have a value, and are not among the words of `known`.
+    func keys(otherThan known: String) -> [String] {
+        let kept: ValueMap = keeping(known)
+        return entries.filter { !$0.value.isUnset && kept[$0.key] == nil }.map(\.key)
+    }
+
+    /// Returns the entries whose keys are among the words of `keys`.
+    func keeping(_ keys: String) -> ValueMap {
+        var result = ValueMap()
+        for key in keys.split(separator: " ").map(String.init) { result[key] = self[key] }
+        return result
     }
 }
 

@@ -22,6 +22,7 @@ package struct RepositoryCheck {
         /// Whether all units that can affect the checked ones are rendered.
         var confirmsFindings = false
         var environment: [String: String] = ProcessInfo.processInfo.environment
+        let chartCache = ChartCache(environment: ProcessInfo.processInfo.environment)
 
         package init() {}
 
@@ -139,7 +140,8 @@ package struct RepositoryCheck {
                 LogOutput.writeLine(
                     "warning: --previous: \(problem.origin.file):\(problem.origin.line ?? 1): \(problem.message)")
             }
-            guard unit.needsRendering, !unit.isRendered, let reason = unit.notes.last?.findings.first else { continue }
+            guard unit.needsRendering, !unit.isRendered, !unit.isRemote, let reason = unit.notes.last?.findings.first
+            else { continue }
             LogOutput.writeLine("warning: --previous: \(unit.title(names)): \(reason.message)")
         }
         return PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace)
@@ -169,9 +171,23 @@ package struct RepositoryCheck {
                 suggestion: "add it to the resources or patches, or delete it")
             results.add(Verdict(file: repository.names[entry.file], finding))
         }
-        let files = ChangedFiles(changed ?? [], in: repository, reported: results.reportedFiles, options.settings)
-        for note in files.notes { results.add(note) }
-        results.unrelatedFiles = files.unrelated
+        if let changed { account(for: changed) }
+    }
+
+    private mutating func account(for changed: [Path]) {
+        let files = ChangedFiles(in: repository)
+        let reported = Set(results.reportedFiles.map { Path(resolving: $0) })
+        for file in changed where !file.isDirectory && !reported.contains(file) {
+            switch options.settings.excludes(file) ? .unused : files.use(of: file) {
+            case .accounted: break
+            case .unused: results.unrelatedFiles.append(repository.names[file])
+            case .withoutObject(let reason, let remedy):
+                let message = "leads to no checked object: \(reason)"
+                let finding = Finding(
+                    rule: .uncheckedFile, severity: .warning, line: 1, message: message, suggestion: remedy)
+                results.add(Verdict(file: repository.names[file], finding))
+            }
+        }
     }
 
     /// A chart that asks for values is broken if its previous version has rendered without them.
@@ -188,7 +204,7 @@ package struct RepositoryCheck {
     /// Returns a verdict for each entry, or nil if it belongs to another tool. The validator keeps the unit's kinds.
     mutating func verdicts(for unit: Unit, at index: Int) async throws -> [Verdict?] {
         guard !unit.entries.isEmpty else { return [] }
-        let namespace: String = unit.release?.namespace ?? options.validation.namespace
+        let namespace: String = unit.namespace ?? options.validation.namespace
         let shared: [Manifest] = setup.manifests(for: unit, at: index, namespace: namespace)
         let earlier: [Int: Manifest] = previous?.updated(by: unit) ?? [:]
         let included: [Manifest] = unit.manifests.filter { !results.excludes($0.origin.file, object: $0.identity) }
@@ -211,7 +227,7 @@ package struct RepositoryCheck {
                     return nil
                 }
                 explainSchema(&verdict, of: manifest)
-                patches.excuse(&verdict)
+                if unit.deployment == nil || !unit.isRendered { patches.excuse(&verdict) }
                 fragments.excuse(&verdict, of: manifest, in: unit)
                 MissingValues.excuse(&verdict, of: manifest, in: unit)
                 verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }

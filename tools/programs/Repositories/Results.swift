@@ -30,6 +30,8 @@ package struct Results {
     private let hasRendered: Bool
     private let hasDirectories: Bool
     private let encryptedFileCount: Int
+    /// Says for each deployment whether it is rendered as deployed.
+    private let deployments: [Bool]
     package let templatesWithoutOutput: Int
 
     init(of repository: Repository, _ settings: RepositorySettings) {
@@ -39,6 +41,9 @@ package struct Results {
         otherToolsCount = repository.otherToolsCount
         hasRendered = repository.units.contains(where: \.isRendered)
         hasDirectories = !repository.names.directories.isEmpty
+        deployments = repository.units.filter { $0.deployment != nil && $0.isSelected }.map {
+            $0.isRendered && !$0.notes.contains(where: \.isSkipped)
+        }
         encryptedFileCount = repository.encryptedCount
         templatesWithoutOutput = repository.templatesWithoutOutput
     }
@@ -101,6 +106,9 @@ package struct Results {
         .filter { $0.0 > 0 }.map(Report.counted)
         return [
             skippedFiles,
+            deployments.contains(false)
+                ? "not rendered as deployed: \(deployments.count { !$0 }) of \(Report.counted(deployments.count, "deployment"))"
+                : nil,
             otherToolsCount > 0 ? "skipped \(Report.counted(otherToolsCount, "document")) of other tools" : nil,
             encryptedFileCount > 0 ? "skipped \(Report.counted(encryptedFileCount, "file")) that git-crypt locks" : nil,
             excluded.isEmpty ? nil : "the settings exclude \(excluded.joined(separator: ", "))",

@@ -10,10 +10,10 @@ package struct FieldChange: Hashable, Sendable {
 
     package let kind: Kind
     /// `spec.containers[name=web].image`
-    package let path: String
+    package var path: String
     /// Nil if the field is absent or hidden.
-    package let old: Value?
-    package let new: Value?
+    package var old: Value?
+    package var new: Value?
     /// Whether the values belong to a Secret.
     package let isHidden: Bool
 

@@ -10,6 +10,8 @@ struct ObjectComparison {
         var isHidden: Bool = false
         /// Whether the order of merged lists has an effect: it decides about variables, and restarts pods.
         var keepsOrder: Bool = false
+        /// A custom resource can store a null, which removes a default in the values of a chart.
+        var keepsNull: Bool = false
 
         func member(_ key: String) -> Place {
             var place: Place = self
@@ -18,6 +20,8 @@ struct ObjectComparison {
             let key: String = isHidden && key.contains { ":= ".contains($0) } ? "(hidden)" : key
             place.path += isPlain ? (path.isEmpty ? key : ".\(key)") : "[\(ObjectComparison.json(.string(key)))]"
             place.shape = shape.member(key)
+            if case .message = place.shape { place.keepsNull = false }
+            if path.isEmpty, key == "stringData" { place.isHidden = true }
             if case .message = shape, ["template", "initContainers", "webhooks"].contains(key) {
                 place.keepsOrder = true
             }
@@ -39,7 +43,7 @@ struct ObjectComparison {
     private static let publicMetadataKeys: Set<String> = ["name", "namespace", "labels"]
 
     init(from old: ObjectVersion, to new: ObjectVersion) {
-        let root = Place(shape: FieldShape(ofObject: new.type))
+        let root = Place(shape: FieldShape(ofObject: new.type), keepsNull: ObjectIdentity(new.written).isCustom)
         if let before = old.defaulted, let after = new.defaulted {
             compare(before, after, at: root)
         } else {
@@ -47,9 +51,15 @@ struct ObjectComparison {
         }
     }
 
+    /// Has the fields of a new object as they are written, without its kind and its name.
+    init(adding new: ObjectVersion) {
+        compare(ValueMap(), new.written, at: Place(shape: .unknown, keepsNull: ObjectIdentity(new.written).isCustom))
+        changes.removeAll { ["apiVersion", "kind", "metadata.name"].contains($0.path) }
+    }
+
     private mutating func compare(_ before: Value?, _ after: Value?, at place: Place) {
-        let old: Value? = before == .null ? nil : before
-        let new: Value? = after == .null ? nil : after
+        let old: Value? = before == .null && !place.keepsNull ? nil : before
+        let new: Value? = after == .null && !place.keepsNull ? nil : after
         guard old != new else { return }
         switch (old, new) {
         case (.map(let old)?, .map(let new)?): compare(old, new, at: place)

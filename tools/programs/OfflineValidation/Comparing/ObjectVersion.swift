@@ -21,6 +21,10 @@ struct ObjectVersion {
         ObjectRules.applyDefaults(to: &decoded.object)
         guard case .map(let object)? = try? Value(json: ObjectCodec.encode(decoded.object, .json)) else { return }
         defaulted = Self.comparable(object)
+        // An apply without this field leaves the number to an autoscaler, so its default differs from writing it.
+        if written[at: "spec", "replicas"] ?? .null == .null, object[at: "spec", "replicas"] != nil {
+            defaulted?[at: "spec", "replicas"] = nil
+        }
     }
 
     /// Removes what an apply does not change, and moves a Secret's `stringData` to its `data`.

@@ -8,9 +8,11 @@ enum SecretValues {
         map.text("kind").lowercased() == "secret" && ["metadata", "data", "stringData"].contains { map[$0] != nil }
     }
 
-    /// Whether a map is an inline patch of Flux or Argo CD for a Secret.
+    /// Whether a map is an inline patch of Flux or Argo CD that may be for a Secret.
     static func isPatch(_ map: ValueMap) -> Bool {
-        map.text("target", "kind").lowercased() == "secret" && map["patch"] != nil
+        let kind: String = map.text("target", "kind").lowercased()
+        guard kind.isEmpty, map["target"] != nil else { return kind == "secret" && map["patch"] != nil }
+        return ["/data", " data:", "\ndata:", "\"data\"", "stringData"].contains { map.text("patch").contains($0) }
     }
 
     static func areIn(_ value: Value) -> Bool {

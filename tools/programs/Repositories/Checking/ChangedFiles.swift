@@ -1,55 +1,59 @@
 import Manifests
 import OfflineValidation
 
-/// Finds the changed files that lead to no checked object.
+/// Says whether a changed file leads to an object, for `validate --changed` and for `diff`.
 struct ChangedFiles {
-    /// About the files of charts and kustomizations.
-    private(set) var notes: [Verdict] = []
-    /// The names of all others.
-    private(set) var unrelated: [String] = []
+    enum Use: Equatable {
+        /// It leads to an object, or a finding says why it does not.
+        case accounted
+        /// No unit reads it.
+        case unused
+        case withoutObject(reason: String, remedy: String? = nil)
+    }
+
     private let repository: Repository
-    private let units: [Unit]
+    private let units: [(unit: Unit, inputs: Set<Path>)]
+    private let sources: Set<Path>
 
-    /// - Parameter reported: The files that already have an error, or a warning that they are not checked.
-    init(_ changed: [Path], in repository: Repository, reported: Set<String>, _ settings: RepositorySettings) {
+    private static let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
+    private static let inputExtensions: Set<String> = [
+        "yaml", "yml", "json", "tpl", "tmpl", "gotmpl", "j2", "jinja", "jsonnet", "libsonnet", "cue", "k", "pkl",
+        "dhall",
+        "star", "env", "tgz",
+    ]
+    private static let inputNames: Set<String> = Set(
+        Chart.lockNames + ["helmfile.lock", "Kustomization", ".sourceignore"])
+
+    init(in repository: Repository) {
         self.repository = repository
-        units = repository.units.filter(\.isSelected)
-        let sources: Set<String> = reported.union(units.flatMap { $0.entries.map(\.file) })
-        let known = Set(sources.map { Path(resolving: $0) })
-        for file in changed where !file.isDirectory && !known.contains(file) {
-            if settings.excludes(file) { unrelated.append(repository.names[file]) } else { add(file) }
-        }
+        let selected: [Unit] = repository.units.filter(\.isSelected)
+        units = selected.filter { $0.needsRendering && !$0.isUnavailable }.map { ($0, Set($0.inputs)) }
+        sources = Set(Set(selected.flatMap { $0.entries.map(\.file) }).map { Path(resolving: $0) })
     }
 
-    private mutating func add(_ file: Path) {
-        let includers: Set<Path> = repository.graph.includers(of: [file])
-        let users: [Unit] = units.filter {
-            $0.needsRendering && (includers.contains($0.file) || $0.release?.files.contains(file) == true)
-        }
-        let hasError: Bool = users.flatMap(\.notes).flatMap(\.findings).contains { $0.severity == .error }
-        let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
-        if !file.exists {
-            if users.isEmpty { unrelated.append(repository.names[file]) }
-        } else if repository.remoteValues.contains(file), users.isEmpty {
-            warn(file, "only the syntax is checked, because the chart is not in this repository")
-        } else if users.isEmpty {
-            guard ValuesFiles.has(file) else { return unrelated.append(repository.names[file]) }
-            warn(file, "no release uses these values", remedy)
-        } else if hasError {
-            return
-        } else if !users.contains(where: \.isRendered) {
-            let reason: String = users[0].notes.last?.findings.first?.message ?? ""
-            warn(file, "\(users[0].title(repository.names)) is \(reason)")
-        } else if Chart.isTemplate(file), users.allSatisfy({ $0.chart != nil }) {
-            warn(file, "no release has an object from this template", remedy)
-        } else if users.allSatisfy(\.entries.isEmpty) {
-            warn(file, "\(users[0].title(repository.names)) has no object")
-        }
+    /// Whether the name is that of a manifest, a values file, a template or a lock, also of another generator.
+    static func mayBeInput(_ file: Path) -> Bool {
+        if file.parent.name == "workflows", file.parent.parent.name == ".github" { return false }
+        return inputNames.contains(file.name)
+            || file.name.lowercased().split(separator: ".").dropFirst().contains {
+                inputExtensions.contains(String($0))
+            }
     }
 
-    private mutating func warn(_ file: Path, _ reason: String, _ remedy: String? = nil) {
-        let message = "leads to no checked object: \(reason)"
-        let finding = Finding(rule: .uncheckedFile, severity: .warning, line: 1, message: message, suggestion: remedy)
-        notes.append(Verdict(file: repository.names[file], finding))
+    func use(of file: Path) -> Use {
+        if sources.contains(file) { return .accounted }
+        let includers: Set<Path> = Chart.leavesUnread(file) ? [] : repository.graph.includers(of: [file])
+        let users: [Unit] = units.filter { includers.contains($0.unit.file) || $0.inputs.contains(file) }.map(\.unit)
+        guard let first = users.first else {
+            let hasValues: Bool = file.exists && ValuesFiles.has(file)
+            return hasValues ? .withoutObject(reason: "no release uses these values", remedy: Self.remedy) : .unused
+        }
+        if !file.exists || users.contains(where: \.hasErrors) { return .accounted }
+        let title: String = first.title(repository.names)
+        if !users.contains(where: \.isRendered) { return .withoutObject(reason: "\(title) is not rendered") }
+        if Chart.isTemplate(file), users.allSatisfy({ $0.chart != nil }) {
+            return .withoutObject(reason: "no release has an object from this template", remedy: Self.remedy)
+        }
+        return users.allSatisfy(\.entries.isEmpty) ? .withoutObject(reason: "\(title) has no object") : .accounted
     }
 }

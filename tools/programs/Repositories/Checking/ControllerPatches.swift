@@ -4,7 +4,7 @@ import Wire
 
 /// The patches that Flux and Argo CD apply after rendering. Repositories use them to set required fields in one place.
 ///
-/// The path of such an object is relative to an artifact, not to the repository, so a patch counts for every unit.
+/// A deployment is rendered with its patches. These count for all other units, since an artifact may be built from them.
 struct ControllerPatches {
     private struct Patch {
         let kind: String

@@ -59,7 +59,7 @@ struct PreviousVersions {
                 named = objects
             } else if existing.contains(id) {
                 byUnit[index] = objects
-            } else {
+            } else if !current.replaced.contains(trees.current(unit.ancestors.first ?? unit.id)) {
                 unmatched.merge(objects, uniquingKeysWith: +)
             }
         }
@@ -69,7 +69,15 @@ struct PreviousVersions {
     func unit(_ id: Unit.ID) -> Unit? { indices[id].map { repository.units[$0] } }
 
     func key(of manifest: Manifest, in unit: Unit) -> ObjectKey {
-        ObjectKey(manifest.identity, namespace: unit.release?.namespace ?? namespace)
+        var object: ObjectIdentity = manifest.identity
+        // kustomize appends a hash of the content to the name of a generated object.
+        if !unit.kustomizations.isEmpty, ["ConfigMap", "Secret"].contains(object.qualifiedKind),
+            let hash = object.name.split(separator: "-").last, hash.count == 10,
+            hash.allSatisfy({ "2456789bcdfghkmt".contains($0) })
+        {
+            object.name = String(object.name.dropLast(hash.count))
+        }
+        return ObjectKey(object, namespace: unit.namespace ?? namespace)
     }
 
     /// Returns the earlier versions by the indices of the entries.
@@ -97,25 +105,32 @@ struct PreviousVersions {
 
     /// Returns the versions that applying the unit updates. Only the first copy of an object has one.
     func updated(by unit: Unit) -> [Int: Manifest] {
+        guard unit.deployment?.recreates != true else { return [:] }
         var seen: Set<ObjectKey> = []
         var found: [Int: Manifest] = [:]
         let earlier: [Int: Object] = objects(for: unit)
         for case (let index, .success(let manifest)) in unit.entries.enumerated()
         where seen.insert(key(of: manifest, in: unit)).inserted && !Self.isRecreated(manifest) {
-            found[index] = earlier[index]?.manifest
+            if let old = earlier[index]?.manifest, old.identity.name == manifest.identity.name { found[index] = old }
         }
         return found
     }
 
-    /// Hooks are deleted before they are created, and so is what Flux is told to force.
+    /// Hooks are deleted before they are created, and so is what Flux or Argo CD is told to force.
     private static func isRecreated(_ manifest: Manifest) -> Bool {
         let annotations: Outline? = manifest.outline?["metadata"]?["annotations"]
+        let sync: String = annotations?["argocd.argoproj.io/sync-options"]?.text ?? ""
+        if sync.contains("Replace=true"), sync.contains("Force=true") { return true }
         return annotations?["helm.sh/hook"] != nil || annotations?["argocd.argoproj.io/hook"] != nil
             || annotations?["kustomize.toolkit.fluxcd.io/force"]?.text?.lowercased() == "enabled"
     }
 
     /// The releases of a chart have the same objects, so a new environment must not pass for a removed one.
     private static func mayBecome(_ old: Unit, _ new: Unit) -> Bool {
+        // A deployment of another name prunes the objects, and creates them again.
+        if old.release == nil, old.deployment?.orphans == false, old.deployment?.title != new.deployment?.title {
+            return false
+        }
         guard let before = old.release, let after = new.release, old.variant != new.variant else { return true }
         return before.isDeployment == after.isDeployment && before.name == after.name
             && before.values.map(\.name) == after.values.map(\.name)

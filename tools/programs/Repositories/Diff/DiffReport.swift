@@ -18,10 +18,10 @@ package struct DiffReport {
     let units: [UnitChange]
     let omissions: [Omission]
 
-    /// The repair of a unit counts too, although its objects cannot be compared.
-    package var hasChanges: Bool { !units.isEmpty || omissions.contains { $0.isWhole && $0.version == .previous } }
+    /// What is not compared may have changed.
+    package var hasChanges: Bool { !units.isEmpty || !omissions.isEmpty }
     /// Whether a unit or a document of the current version could not be rendered or read.
-    package var hasFailed: Bool { omissions.contains { $0.isWhole && $0.version == .current } }
+    package var hasFailed: Bool { omissions.contains { $0.isWhole && !$0.isRemote && $0.version == .current } }
 
     /// `1 added, 2 changed, 0 removed in 2 units; 1 restart`
     package var summary: String {
@@ -34,7 +34,7 @@ package struct DiffReport {
         ]
         let marks: String = nouns.filter { $0.0 > 0 }.map(Report.counted).joined(separator: ", ")
         let omitted: String = omissions.isEmpty ? "" : "not compared: \(Report.counted(omissions.count, "part"))"
-        return [units.isEmpty ? "no changes" : objects, marks, omitted].filter { !$0.isEmpty }.joined(separator: "; ")
+        return [hasChanges ? objects : "no changes", marks, omitted].filter { !$0.isEmpty }.joined(separator: "; ")
     }
 
     package func rendered(as format: Format) -> String {

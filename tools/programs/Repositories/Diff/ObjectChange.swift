@@ -50,7 +50,7 @@ struct ObjectChange: Hashable {
                 ? error.message : [field, error.rule.summary].filter { !$0.isEmpty }.joined(separator: ": ")
             return Mark(kind: .rejected, message: "the server would reject \(subject): \(reason)")
         }
-        guard errors.isEmpty, Self.workloads.contains(identity.qualifiedKind),
+        guard kind == .changed, errors.isEmpty, Self.workloads.contains(identity.qualifiedKind),
             fields.contains(where: { $0.isWithin("spec.template") }), let spec = manifest.content?.map("spec"),
             spec["replicas"] != .int(0), spec["paused"] != .bool(true),
             spec.text("updateStrategy", "type") != "OnDelete"
@@ -72,10 +72,12 @@ struct Omission: Hashable {
     enum Version: String { case previous, current }
 
     let version: Version
-    let unit: String
+    var unit: String
     let file: String
     let line: Int
-    let reason: String
+    var reason: String
     /// False if the rest of the unit is compared.
     let isWhole: Bool
+    /// Whether the cause is outside the repository, such as a chart that is not downloaded.
+    var isRemote = false
 }

@@ -11,6 +11,8 @@ package struct RepositoryDiff {
     }
 
     private let trees: Trees
+    /// Those of the command line, also if they no longer exist.
+    private let named: [Path]
     private let paths: [String]
     private let previousPaths: [String]
     private var options: RepositoryCheck.Options
@@ -40,6 +42,7 @@ package struct RepositoryDiff {
             }
             let result: Result<DiffReport, any Error>
             do {
+                try Files.lockUntilExit(directory: directory)
                 let revision = GitRevision(revision: name, root: root, environment: options.environment)
                 let trees = Trees(current: root, previous: try await revision.write(in: Path(resolving: directory)))
                 result = .success(try await RepositoryDiff(paths, trees, options).run())
@@ -54,6 +57,7 @@ package struct RepositoryDiff {
             throw RepositoryError(.unreadable, "\(missing) is in neither version: name a file or a directory")
         }
         self.trees = trees
+        named = given.map { Path(resolving: $0) }
         paths = given.filter(Files.exists)
         previousPaths = given.map { trees.previous(Path(resolving: $0)).description }.filter(Files.exists)
         self.options = options
@@ -64,29 +68,24 @@ package struct RepositoryDiff {
     private func run() async throws -> DiffReport {
         let sources: [SchemaSource] = try await RepositoryCheck.schemaSources(options)
         let catalogs: [String] = sources.compactMap(\.catalogDirectory)
+        let changed: [Path] = trees.changedPaths()
         // Within a part of a repository, a unit can depend on a changed file outside of both trees.
-        var changed: [Path]? = options.permissions.roots.contains(trees.current) ? trees.changedPaths() : nil
-        while true {
-            let (current, previous) = try await versions(changed, without: catalogs)
-            // A file can belong to a unit in only one version.
-            let oneSided: [Path] = current.units.filter { unit in
-                previous.unit(unit.id).map { $0.isSelected != unit.isSelected } ?? false
-            }.map(\.file).filter { changed?.contains($0) == false }
-            guard oneSided.isEmpty else {
-                changed? += oneSided
-                continue
-            }
-            RepositoryCheck.warnIfUnconfined(current, options)
-            return try await RepositoryCheck.using(current, previous, sources, options) { check in
-                var comparison = UnitComparison(current, previous, options.settings)
-                return try await comparison.report(&check)
-            }
+        let isWhole: Bool = options.permissions.roots.contains(trees.current)
+        let (current, previous, mask) = try await versions(isWhole ? changed : nil, without: catalogs)
+        RepositoryCheck.warnIfUnconfined(current, options)
+        let report: DiffReport = try await RepositoryCheck.using(current, previous, sources, options) { check in
+            var comparison = UnitComparison(current, previous, options.settings)
+            return try await comparison.report(&check)
         }
+        let files: [Omission] = UncomparedFiles(current: current, previous: previous, options: options)
+            .omissions(among: changed, named: named, besides: report)
+        return mask.masked(DiffReport(units: report.units, omissions: report.omissions + files))
     }
 
     /// Renders the units that depend on the changed paths.
-    private func versions(_ changed: [Path]?, without catalogs: [String]) async throws -> (Repository, PreviousVersions)
-    {
+    private func versions(_ changed: [Path]?, without catalogs: [String]) async throws -> (
+        Repository, PreviousVersions, SecretMask
+    ) {
         var new: RepositoryCheck.Options = options
         new.changed = changed?.map(\.description)
         var old: RepositoryCheck.Options = options
@@ -94,8 +93,30 @@ package struct RepositoryDiff {
         old.settings = options.settings.moved(toPreviousOf: trees)
         old.permissions.permitReading(around: [trees.previous])
         if options.permissions.roots.contains(trees.current) { old.permissions.permitCopy(trees) }
-        let current = try await Repository(paths, without: [trees.previous.description] + catalogs, new)
-        let previous = try await Repository(previousPaths, without: [trees.current.description] + catalogs, old)
-        return (current, PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace))
+        var current = try Repository(unrendered: paths, without: [trees.previous.description] + catalogs, new)
+        var previous = try Repository(unrendered: previousPaths, without: [trees.current.description] + catalogs, old)
+        var after: DeploymentSearch = try await current.search()
+        var before: DeploymentSearch = try await previous.search()
+        let reversed = Trees(current: trees.previous, previous: trees.current)
+        while true {
+            let hasNew: Bool = try await after.select(where: Self.differs(from: before.units, trees))
+            let hasOld: Bool = try await before.select(where: Self.differs(from: after.units, reversed))
+            guard hasNew || hasOld else { break }
+        }
+        try current.adopt(after)
+        try previous.adopt(before)
+        let mask = SecretMask(
+            [before, after].flatMap { $0.units.flatMap(\.manifests) + $0.written.all(ofKind: "Secret") })
+        return (current, PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace), mask)
+    }
+
+    /// Returns a test of whether a unit is deployed differently in the other version, or reads a changed file there.
+    private static func differs(from others: [Unit], _ trees: Trees) -> (Unit) -> Bool {
+        let counterparts: [Unit.ID: [Unit]] = Dictionary(grouping: others) { trees.current($0.id) }
+        return { unit in
+            guard let other = counterparts[unit.id]?.first else { return unit.deployment != nil }
+            return other.isSelected || other.deployment?.definition != unit.deployment?.definition
+                || other.isUnavailable != unit.isUnavailable
+        }
     }
 }

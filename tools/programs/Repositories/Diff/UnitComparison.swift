@@ -13,10 +13,11 @@ struct UnitComparison {
         /// The units that are not rendered, or have a file that cannot be read.
         private(set) var failed: Set<Unit.ID> = []
         private(set) var unreadFiles: Set<String> = []
-        /// The charts whose releases are known.
-        private(set) var deployedCharts: Set<Path> = []
-        /// The charts of this repository that an object installs from another revision or repository.
-        private(set) var foreignCharts: [Release.Origin: Set<Path>] = [:]
+        /// The units of the layout whose files are deployed.
+        private(set) var replaced: Set<Unit.ID> = []
+        /// Also has those outside the named paths.
+        private(set) var byID: [Unit.ID: Unit] = [:]
+        let deployedFiles: DeployedFiles
         private let graph: IncludeGraph
 
         init(_ repository: Repository, _ version: Omission.Version, names: PathNames) {
@@ -24,19 +25,13 @@ struct UnitComparison {
             self.names = names
             units = repository.units
             graph = repository.graph
+            deployedFiles = repository.deployedFiles
+            replaced = Set(repository.replaced.map(id))
             for unit in units + repository.outsideUnits {
-                if let deployments = repository.deployments(of: unit) {
-                    for manifest in unit.manifests where manifest.identity.isCustom {
-                        let paths: [Path] = deployments.foreignPaths(of: manifest).map {
-                            names.trees?.current($0) ?? $0
-                        }
-                        if !paths.isEmpty { foreignCharts[Release.Origin(manifest), default: []].formUnion(paths) }
-                    }
-                }
+                byID[id(unit.id)] = unit
                 let problems: [String] = unit.entries.filter { $0.manifest == nil }.map(\.file)
                 if unit.isSelected, !unit.isAsApplied || !problems.isEmpty { failed.insert(id(unit.id)) }
                 unreadFiles.formUnion((problems + (unit.needsRendering ? [] : unit.notes.map(\.origin.file))).map(name))
-                if unit.release?.isDeployment == true { deployedCharts.insert(id(unit.id).directory) }
             }
         }
 
@@ -45,6 +40,11 @@ struct UnitComparison {
         func title(_ unit: Unit) -> String {
             let isUnlisted: Bool = !unit.needsRendering && !unit.isNamed && !graph.isApplied(unit)
             return unit.title(names) + (isUnlisted ? " (files that its kustomization does not list)" : "")
+        }
+
+        /// Whether an object of the other version comes from a dependency that this version has not downloaded.
+        func lacksDependency(of manifest: Manifest, in id: Unit.ID) -> Bool {
+            byID[id]?.missingDefaults.contains { manifest.origin.template?.contains("/charts/\($0)/") == true } == true
         }
 
         func name(_ file: String) -> String { names[Path(resolving: file)] }
@@ -75,7 +75,9 @@ struct UnitComparison {
         let earlier: [Int] = old.units.indices.filter { isCompared(old.units[$0], of: old, with: new) }
         let compared: [Int] = new.units.indices.filter { isCompared(new.units[$0], of: new, with: old) }
         var changes: [Unit.ID: UnitChange] = [:]
-        let repeated: [Int] = compared.filter { new.units[$0].release != nil && hasEdits(new.units[$0]) }
+        let repeated: [Int] = compared.filter {
+            new.units[$0].release != nil && hasEdits(new.units[$0]) && new.units[$0].chart?.mayBeRandom != false
+        }
         let repetitions: [Int: Unit] = Dictionary(
             uniqueKeysWithValues: zip(repeated, try await renderer.rendered(repeated.map { new.units[$0] })))
         let progress = ProgressBar(total: compared.count, unit: "units compared")
@@ -84,7 +86,7 @@ struct UnitComparison {
             changes[new.units[index].id] = try await change(at: index, repetition: repetitions[index], &check)
             progress.advance(by: 1)
         }
-        for index in earlier {
+        for index in earlier where !isOrphaned(old.units[index]) {
             let unit: Unit = old.units[index]
             changes[old.id(unit.id), default: UnitChange(title: old.title(unit))].objects += removals(at: index)
         }
@@ -97,22 +99,38 @@ struct UnitComparison {
     /// Also records why a unit or a part of it is left out.
     private mutating func isCompared(_ unit: Unit, of side: Side, with other: Side) -> Bool {
         let id: Unit.ID = side.id(unit.id)
-        // Such defaults have only taken the place of the first or the last release.
-        guard unit.isSelected, unit.release?.isFallback != true || !other.deployedCharts.contains(id.directory)
-        else { return false }
+        let root: Unit.ID = side.id(unit.ancestors.first ?? unit.id)
+        // Such a unit of the layout has only taken the place of the first or the last deployment of its files.
+        let isSubstitute: Bool = other.byID[id] == nil && other.replaced.contains(root) && !side.replaced.contains(root)
+        guard unit.isSelected, !isSubstitute else { return false }
         omissions += Self.omissions(of: unit, in: side)
         guard unit.isAsApplied else { return false }
-        if let counterpart = other.units.first(where: { other.id($0.id) == id }) { return counterpart.isAsApplied }
-        let isForeign: Bool = unit.release.flatMap { other.foreignCharts[$0.origin]?.contains(id.directory) } ?? false
-        guard isForeign || unit.ancestors.contains(where: { other.failed.contains(side.id($0)) }) else { return true }
-        let reason: String =
-            isForeign
-            ? "it is deployed from another revision or repository" : "what deploys it cannot be rendered or read"
+        if let counterpart = other.byID[id], !counterpart.isOutside { return counterpart.isAsApplied }
+        let chain: [Unit.ID] = unit.ancestors.map(side.id)
+        let failed: Unit? = chain.first(where: other.failed.contains).flatMap { other.byID[$0] }
+        // An ApplicationSet that is no longer expanded may still have the Application.
+        let unexpanded: Unit? = other.byID.values.first {
+            $0.isUnavailable && $0.ancestors.map(other.id) == chain
+                && (other.id($0.id) == id
+                    || side.byID[other.id($0.id)] == nil
+                        && other.names[$0.file] == unit.deployment.map { side.names[$0.file] })
+        }
+        guard let cause = failed ?? unexpanded else { return true }
         omissions.append(
             Omission(
                 version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
-                reason: reason, isWhole: !isForeign))
+                reason: "what deploys it cannot be rendered or read", isWhole: true, isRemote: cause.isRemote))
         return false
+    }
+
+    /// Whether an earlier unit belongs to a deployment that is deleted without its objects.
+    private func isOrphaned(_ unit: Unit) -> Bool {
+        (unit.ancestors + [unit.id]).map(old.id).contains { id in
+            guard new.byID[id] == nil, let deployment = old.byID[id]?.deployment, deployment.orphans else {
+                return false
+            }
+            return !new.byID.contains { old.byID[$0.key] == nil && $0.value.deployment?.title == deployment.title }
+        }
     }
 
     /// The messages of errors and of tools are left out, since they can quote a Secret.
@@ -120,7 +138,7 @@ struct UnitComparison {
         func omission(_ file: String, _ line: Int, _ reason: String, isWhole: Bool) -> Omission {
             Omission(
                 version: side.version, unit: unit.title(side.names), file: side.name(file), line: line, reason: reason,
-                isWhole: isWhole)
+                isWhole: isWhole, isRemote: unit.isRemote && !unit.hasErrors)
         }
         let remedy = "`martlet validate` has the details"
         var found: [Omission] = []
@@ -163,21 +181,23 @@ struct UnitComparison {
             guard let manifest = result.manifest, manifest.bytes != earlier[entry]?.manifest.bytes,
                 !settings.excludes(Path(resolving: manifest.origin.file), object: manifest.identity)
             else { return nil }
-            return (entry, manifest)
+            let source: Path = previous.trees.previous(Path(resolving: manifest.origin.file))
+            return !unit.needsRendering && !unit.isNamed && old.deployedFiles.contains(source) ? nil : (entry, manifest)
         }
         guard !edited.isEmpty else { return change }
         let hasSecretValues: Bool = (sources + [unit]).contains { $0.release?.hasSecretValues == true }
         let verdicts: [Verdict?] = try await check.verdicts(for: unit, at: index)
         for (entry, manifest) in edited {
             let file: String = new.name(manifest.origin.file)
-            guard let verdict = verdicts[entry], earlier[entry] != nil || !old.unreadFiles.contains(file) else {
+            guard let verdict = verdicts[entry], !old.lacksDependency(of: manifest, in: unit.id),
+                earlier[entry] != nil || !old.unreadFiles.contains(file)
+            else {
                 continue
             }
             var object = ObjectChange(
                 kind: earlier[entry] == nil ? .added : .changed, identity: identity(of: manifest, in: unit), file: file)
             if let before = earlier[entry] {
                 try await addFields(to: &object, from: before, to: manifest, repetition: repetition, check.validator)
-                if hasSecretValues { object.fields = object.fields.map(\.hidden) }
                 guard !object.fields.isEmpty else {
                     omissions += object.randomFields.map {
                         let reason = "\($0) of \(object.identity.title) differs in every rendering"
@@ -186,7 +206,14 @@ struct UnitComparison {
                     }
                     continue
                 }
+            } else {
+                object.fields = check.validator.fields(of: ClusterCheck.withoutSOPS(manifest))
             }
+            // Without the separator between two documents, an object can have the data of a Secret.
+            let isMerged: Bool = [manifest, earlier[entry]?.manifest].contains {
+                $0?.duplicates.contains { $0.path == "kind" } == true
+            }
+            if hasSecretValues || isMerged { object.fields = object.fields.map(\.hidden) }
             let errors: [Finding] = verdict.findings.filter { finding in
                 finding.severity == .error && finding.rule != .missingPath
                     && !settings.excludes(
@@ -235,14 +262,16 @@ struct UnitComparison {
     private func removals(at index: Int) -> [ObjectChange] {
         let unit: Unit = old.units[index]
         // The templates that a removed Chart.yaml leaves behind cannot be read, but their objects are gone.
-        let mayBeUnread: Bool = !unit.isRendered || new.units.contains { $0.isRendered && $0.id == old.id(unit.id) }
+        let mayBeUnread: Bool = unit.chart == nil || new.units.contains { $0.isRendered && $0.id == old.id(unit.id) }
         return unit.entries.enumerated().compactMap { entry, result in
             guard let manifest = result.manifest, !kept.contains(PreviousVersions.Position(unit: index, entry: entry))
             else { return nil }
             let file: String = old.name(manifest.origin.file)
             let isForeign: Bool =
                 !unit.isRendered && manifest.identity.isCustom && OtherTools.lacksObjectFields(manifest)
-            guard !isForeign, !mayBeUnread || !new.unreadFiles.contains(file),
+            guard !isForeign, !new.lacksDependency(of: manifest, in: old.id(unit.id)),
+                unit.needsRendering || unit.isNamed || !new.deployedFiles.contains(Path(resolving: file)),
+                !mayBeUnread || !new.unreadFiles.contains(file),
                 !settings.excludes(Path(resolving: file), object: manifest.identity)
             else { return nil }
             var object = ObjectChange(kind: .removed, identity: identity(of: manifest, in: unit), file: file)
@@ -251,10 +280,10 @@ struct UnitComparison {
         }
     }
 
-    /// An object of a built-in kind gets the namespace of its release.
+    /// An object of a built-in kind gets the namespace of its release or its deployment.
     private func identity(of manifest: Manifest, in unit: Unit) -> ObjectIdentity {
         var identity: ObjectIdentity = manifest.identity
-        if unit.release?.namespace != nil, !identity.isCustom {
+        if unit.namespace != nil, !identity.isCustom {
             identity.namespace = previous.key(of: manifest, in: unit).namespace
         }
         return identity

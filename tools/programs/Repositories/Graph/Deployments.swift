@@ -4,7 +4,7 @@ import Wire
 
 /// The paths that the objects of Flux and Argo CD deploy, and whether they are paths of this repository.
 struct Deployments {
-    private enum Source: Hashable {
+    enum Source: Hashable {
         /// The name of a GitRepository.
         case flux(String)
         case url(String, revision: String)
@@ -21,18 +21,29 @@ struct Deployments {
     static let applicationKind = "Application.argoproj.io"
     static let helmReleaseKind = "HelmRelease.helm.toolkit.fluxcd.io"
     static let kustomizationKind = "Kustomization.kustomize.toolkit.fluxcd.io"
+    static let kinds: Set<String> = [applicationKind, helmReleaseKind, kustomizationKind, ApplicationSet.qualifiedKind]
 
     let root: Path
+    private let remotes: GitRemotes
+    private let repositories: [ValueMap]
     /// The sources that are this repository.
     private var own: Set<Source> = []
 
     /// Returns the deployments in each repository.
     ///
     /// - Parameter base: The named directory. Without git, that may be the repository.
-    static func byRoot(of units: [Unit], _ permissions: Permissions, base: Path) -> [Path: Deployments] {
+    static func byRoot(of units: [Unit], _ written: WrittenObjects, _ permissions: Permissions, base: Path) -> [Path:
+        Deployments]
+    {
         var all: [Path: Deployments] = [:]
         for case (let root?, let units) in Dictionary(grouping: units, by: { permissions.root(of: $0.directory) }) {
-            let manifests: [Manifest] = units.filter { !$0.isNamed }.flatMap(\.manifests).filter(\.identity.isCustom)
+            var manifests: [Manifest] = units.filter { !$0.isNamed }.flatMap(\.manifests).filter(\.identity.isCustom)
+            manifests += manifests.compactMap(ApplicationSet.init).flatMap(\.applications)
+            if manifests.contains(where: { $0.identity.group.hasSuffix(".fluxcd.io") }) {
+                // The unit of a source may not be rendered yet.
+                let known = Set(manifests.filter { $0.identity.kind == "GitRepository" }.map(\.identity.name))
+                manifests += written.all(ofKind: "GitRepository").filter { !known.contains($0.identity.name) }
+            }
             let found = Deployments(manifests, root: root)
             let isDoubtful: Bool = found.own.isEmpty && !permissions.repositories.contains(root) && root.contains(base)
             all[root] = isDoubtful ? Deployments(manifests, root: base) : found
@@ -46,37 +57,45 @@ struct Deployments {
             || file.mentions("helm.toolkit.fluxcd.io/v", "source.toolkit.fluxcd.io/v") && file.mentions("GitRepository")
     }
 
+    /// Whether the text suggests any object that deploys files of a repository.
+    static func mayDeploy(_ file: Path) -> Bool {
+        file.mentions("argoproj.io/v1alpha1", "toolkit.fluxcd.io/v")
+            && (mayInstallCharts(file) || file.mentions("kustomize.toolkit.fluxcd.io/v"))
+    }
+
     private init(_ manifests: [Manifest], root: Path) {
         self.root = root
-        let remotes = GitRemotes(root: root)
-        let repositories: [ValueMap] = manifests.filter {
+        remotes = GitRemotes(root: root)
+        repositories = manifests.filter {
             $0.identity.qualifiedKind == "GitRepository.source.toolkit.fluxcd.io"
         }.compactMap(\.content)
         for (source, entries) in Dictionary(
             grouping: manifests.flatMap { Self.entries(of: $0) + Self.values(of: $0) }, by: \.source)
         {
-            let places: [(url: String, revision: String)] =
-                switch source {
-                case .url(let url, let revision): [(url, revision)]
-                case .flux(let name): repositories.filter { $0.text("metadata", "name") == name }.map(Self.place)
-                }
-            let answers: [Bool?] = places.map { remotes.follows($0.revision) ? remotes.has($0.url) : false }
-            guard !answers.contains(false) else { continue }
+            guard !answers(about: source).contains(false) else { continue }
             // If the URL does not tell, as when Flux's installation creates the source, most paths must be here.
             let paths: Set<Path> = Set(entries.map(path)).subtracting([root])
             let isMostlyHere: Bool = !paths.isEmpty && 2 * paths.count(where: existsHere) >= paths.count
-            if isMostlyHere || !answers.isEmpty && !answers.contains(nil) { own.insert(source) }
+            if isMostlyHere || owns(source) { own.insert(source) }
         }
+    }
+
+    /// Whether a source is this repository.
+    func owns(_ source: Source) -> Bool { own.contains(source) || Set(answers(about: source)) == [true] }
+
+    /// Says for each URL of a source whether it is that of this repository, or nil if it may be.
+    private func answers(about source: Source) -> [Bool?] {
+        let places: [(url: String, revision: String)] =
+            switch source {
+            case .url(let url, let revision): [(url, revision)]
+            case .flux(let name): repositories.filter { $0.text("metadata", "name") == name }.map(Self.place)
+            }
+        return places.map { remotes.follows($0.revision) ? remotes.has($0.url) : false }
     }
 
     /// Returns the paths that an object deploys from this repository, and those of others that exist here too.
     func paths(of manifest: Manifest) -> [Path] {
         Self.entries(of: manifest).filter { own.contains($0.source) || existsHere(path($0)) }.map { path($0).resolved }
-    }
-
-    /// Returns the paths that exist here, but that an object takes from another revision or repository.
-    func foreignPaths(of manifest: Manifest) -> [Path] {
-        Self.entries(of: manifest).filter { !own.contains($0.source) }.map(path).filter(existsHere).map(\.resolved)
     }
 
     /// Returns the `Chart.yaml` files that an object needs, and that their directories lack.
@@ -91,36 +110,17 @@ struct Deployments {
         }
     }
 
-    /// Returns the directory that a field names, if it has a chart of this repository.
-    func chart(at field: String, of manifest: Manifest) -> Path? {
-        Self.entries(of: manifest).first { $0.field == field && own.contains($0.source) }.map { path($0).resolved }
-            .flatMap { root.contains($0) && $0.appending(Chart.fileName).isFile ? $0 : nil }
-    }
-
     /// Returns the file that an Application means by `$NAME/PATH`, if that source is this repository.
     func path(withReference text: String, in manifest: Manifest) -> Path? {
-        Self.entry(withReference: text, in: manifest, at: "").flatMap { own.contains($0.source) ? path($0) : nil }
-    }
-
-    /// Returns the values files of this repository that an Application gives to charts from elsewhere.
-    func remoteValues(of manifest: Manifest) -> [Path] {
-        Self.values(of: manifest, onlyOfRemoteCharts: true).filter { own.contains($0.source) }.map { path($0).resolved }
+        Self.entry(withReference: text, in: manifest, at: "").flatMap { owns($0.source) ? path($0) : nil }
     }
 
     func findings(about manifest: Manifest) -> [Finding] {
-        let values: [Finding] = Self.values(of: manifest, onlyOfRemoteCharts: true).compactMap { entry in
-            let path: Path = path(entry)
-            guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.exists,
-                !path.isInEmptySubmodule
-            else { return nil }
-            let message = "\(entry.field): \(entry.text) does not exist in this repository"
-            return manifest.finding(.missingPath, .error, at: entry.field, message)
-        }
         let charts: [Finding] = missingCharts(of: manifest).map { field, file in
             let message = "\(field): \(file.relative(to: root)) does not exist in this repository"
             return manifest.finding(.missingPath, .error, at: field, message)
         }
-        return values + charts
+        return charts
             + Self.entries(of: manifest).compactMap { entry in
                 let path: Path = path(entry)
                 guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.isDirectory,
@@ -153,7 +153,7 @@ struct Deployments {
             case kustomizationKind: flux(spec, key: "path", at: "spec")
             case helmReleaseKind: flux(spec["chart"]?["spec"], key: "chart", at: "spec.chart.spec")
             case applicationKind: argo(spec, at: "spec")
-            case "ApplicationSet.argoproj.io": argo(spec["template"]?["spec"], at: "spec.template.spec")
+            case ApplicationSet.qualifiedKind: argo(spec["template"]?["spec"], at: "spec.template.spec")
             default: []
             }
         return entries.filter { !Placeholder.isIn($0.text) }
@@ -190,11 +190,10 @@ struct Deployments {
     }
 
     /// Returns the values files that an Application needs from its other sources.
-    private static func values(of manifest: Manifest, onlyOfRemoteCharts: Bool = false) -> [Entry] {
+    private static func values(of manifest: Manifest) -> [Entry] {
         guard manifest.identity.qualifiedKind == applicationKind else { return [] }
         return (manifest.outline?["spec"]?["sources"]?.elements ?? []).enumerated().flatMap { index, node -> [Entry] in
-            guard let helm = node["helm"], helm["ignoreMissingValueFiles"]?.spelling != "true",
-                node["chart"] != nil || !onlyOfRemoteCharts
+            guard let helm = node["helm"], helm["ignoreMissingValueFiles"]?.spelling != "true"
             else { return [] }
             return (helm["valueFiles"]?.elements ?? []).enumerated().compactMap { number, file in
                 let field = "spec.sources[\(index)].helm.valueFiles[\(number)]"

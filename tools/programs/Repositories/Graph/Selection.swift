@@ -24,11 +24,19 @@ struct Selection {
     func hasAll(of unit: Unit) -> Bool { has(unit, among: unit.chart == nil ? affected : affectedThroughout) }
 
     private func has(_ unit: Unit, among affected: Set<Path>) -> Bool {
-        guard let changed, !unit.isNamed, !affected.contains(unit.file), !has(unit.directory) else { return true }
+        guard let changed, !unit.isNamed, unit.isRemote || !affected.contains(unit.file), !has(unit.directory) else {
+            return true
+        }
         guard unit.needsRendering else {
             return changed.contains { $0.parent == unit.directory }
                 || unit.files.contains { has(Path(resolving: $0.path)) }
         }
+        if unit.isUnavailable {
+            return changed.contains { path in
+                (!path.isFile || ChangedFiles.mayBeInput(path)) && unit.inputs.contains { $0.contains(path) }
+            }
+        }
+        if unit.deployment != nil, unit.inputs.contains(where: { has($0) || affected.contains($0) }) { return true }
         // A hook gets only the new name of a file that has moved.
         return (unit.release?.files ?? []).contains { file in
             has(file) || !file.exists && changed.contains(where: file.nearestExisting.contains)

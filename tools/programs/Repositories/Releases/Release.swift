@@ -1,4 +1,3 @@
-import Manifests
 import Wire
 
 /// One way to render a chart.
@@ -11,15 +10,14 @@ struct Release: Hashable, Sendable {
         /// A `ci/*values.yaml`.
         case test
         case settings
-        /// An object of Argo CD or Flux, such as `Application web`.
-        case deployment(String)
-
-        init(_ deployer: Manifest) { self = .deployment("\(deployer.identity.kind) \(deployer.identity.name)") }
+        /// An object of Argo CD or Flux.
+        case deployment
     }
 
     enum Parameter: Hashable, Sendable {
         case typed(String, String)
         case string(String, String)
+        case literal(String, String)
         case file(String, Path)
     }
 
@@ -36,6 +34,8 @@ struct Release: Hashable, Sendable {
     var replacesDefaults = false
     var skipsDefinitions = false
     var skipsSchema = false
+    var skipsTests = false
+    var kubernetesVersion: String?
     /// Whether the chart may get further values when it is deployed.
     var mayLackValues = false
     /// Whether some values come from a Secret, so that any rendered field can have one.
@@ -43,7 +43,7 @@ struct Release: Hashable, Sendable {
 
     /// Whether the release is checked only while no deployment of its chart is known.
     var isFallback: Bool { origin == .defaults || origin == .environment }
-    var isDeployment: Bool { if case .deployment = origin { true } else { false } }
+    var isDeployment: Bool { origin == .deployment }
     /// Whether nothing shows that the chart is meant to work without values.
     var isBare: Bool { values.isEmpty && !isDeployment }
 

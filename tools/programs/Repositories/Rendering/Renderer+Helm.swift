@@ -16,19 +16,11 @@ extension Renderer {
             }
             throw Broken(findings: [.syntax(file: names[file], cause)])
         }
-        if let outside = release.files.first(where: { !permissions.permitsReading($0) }) {
-            throw Withheld(reason: "\(names[outside]) is outside the repository", remedy: Permissions.outsideRemedy)
-        }
-        if let locked = (release.files + [chart.valuesFile]).first(where: \.isEncrypted) {
-            throw Withheld(reason: "\(names[locked]) is encrypted", remedy: "run `git-crypt unlock`")
-        }
-        guard let helm = find("helm") else { throw Withheld(reason: "helm is not on the PATH", remedy: "install Helm") }
+        try requireReadable(release.files + [chart.valuesFile].filter(\.isEncrypted))
         var stage: Stage = stage
         let place: Path = stage.mirror(of: chart.directory)
-        let missing: [String] = try add(chart, at: place, withDefaults: !release.replacesDefaults, to: &stage)
-        let flags: [String] = flags(for: release) + valueFlags(for: release, on: &stage)
-        try stage.write()
-        let isIncomplete: Bool = !missing.isEmpty && !permissions.renderersMayDownload
+        let missing: [String] = try await add(chart, at: place, withDefaults: !release.replacesDefaults, to: &stage)
+        let isIncomplete: Bool = !missing.isEmpty
         if isIncomplete {
             unit.missingDefaults = chart.dependencies.filter { missing.contains($0.text("name")) }.map {
                 $0["alias"]?.asString ?? $0.text("name")
@@ -41,10 +33,7 @@ extension Renderer {
         }
         let output: [UInt8]
         do {
-            if !missing.isEmpty, !isIncomplete {
-                _ = try await run([helm, "dependency", "update", place.description], on: stage)
-            }
-            output = try await template([helm, "template", place.description] + flags, on: stage)
+            output = try await template(place, release, on: stage)
         } catch let message as ToolMessage {
             throw failure(message, of: chart, release, lacksDependencies: isIncomplete)
         }
@@ -58,6 +47,20 @@ extension Renderer {
                 problem.origin = origin(problem.origin, in: chart)
                 return problem
             }
+        }
+    }
+
+    func helm() throws -> String {
+        guard let helm = find("helm") else { throw Withheld(reason: "helm is not on the PATH", remedy: "install Helm") }
+        return helm
+    }
+
+    func requireReadable(_ files: [Path]) throws {
+        if let outside = files.first(where: { !permissions.permitsReading($0) }) {
+            throw Withheld(reason: "\(names[outside]) is outside the repository", remedy: Permissions.outsideRemedy)
+        }
+        if let locked = files.first(where: \.isEncrypted) {
+            throw Withheld(reason: "\(names[locked]) is encrypted", remedy: "run `git-crypt unlock`")
         }
     }
 
@@ -115,11 +118,12 @@ extension Renderer {
 
     private func flags(for release: Release) -> [String] {
         let versions: [String] = validation.target.apiVersions + validation.target.versionedKinds + release.apiVersions
+        let version: String = release.kubernetesVersion ?? "\(validation.target.version).0"
         return [
             "--name-template=\(release.name ?? "release")", "--namespace=\(release.namespace ?? validation.namespace)",
-            "--kube-version=\(validation.target.version).0", "--api-versions=\(versions.joined(separator: ","))",
+            "--kube-version=\(version)", "--api-versions=\(versions.joined(separator: ","))",
         ] + (release.skipsDefinitions ? [] : ["--include-crds"])
-            + (release.skipsSchema ? ["--skip-schema-validation"] : [])
+            + (release.skipsSchema ? ["--skip-schema-validation"] : []) + (release.skipsTests ? ["--skip-tests"] : [])
     }
 
     private func valueFlags(for release: Release, on stage: inout Stage) -> [String] {
@@ -139,6 +143,7 @@ extension Renderer {
                 switch parameter {
                 case .typed(let name, let text): "--set=\(name)=\(escaped(substituted(text)))"
                 case .string(let name, let text): "--set-string=\(name)=\(escaped(substituted(text)))"
+                case .literal(let name, let text): "--set-literal=\(name)=\(text)"
                 case .file(let name, let file): "--set-file=\(name)=\(escaped(file.description))"
                 }
             }
@@ -148,7 +153,12 @@ extension Renderer {
         variables.sorted { $0.key < $1.key }.reduce(text) { $0.replacing("${\($1.key)}", with: $1.value) }
     }
 
-    private func template(_ words: [String], on stage: Stage) async throws -> [UInt8] {
+    /// Writes the stage, and returns the output for the chart at `place`.
+    func template(_ place: Path, _ release: Release, on stage: Stage) async throws -> [UInt8] {
+        var stage: Stage = stage
+        let words: [String] =
+            [try helm(), "template", place.description] + flags(for: release) + valueFlags(for: release, on: &stage)
+        try stage.write()
         do { return try await run(words, on: stage) } catch let message as ToolMessage {
             guard !permissions.renderersMayDownload, message.cause == .download else { throw message }
             // The values schema of a subchart refers to a URL.
@@ -164,8 +174,10 @@ extension Renderer {
         return origin
     }
 
-    /// Adds a chart with its local dependencies. Returns the names of those that have to be downloaded.
-    private func add(_ top: Chart, at topPlace: Path, withDefaults: Bool, to stage: inout Stage) throws -> [String] {
+    /// Adds a chart with its dependencies. Returns the names of those that are not downloaded.
+    private func add(_ top: Chart, at topPlace: Path, withDefaults: Bool, to stage: inout Stage) async throws
+        -> [String]
+    {
         var missing: Set<String> = []
         var pending: [(Chart, Path)] = [(top, topPlace)]
         for _ in 0..<Self.chartsMax {
@@ -177,27 +189,20 @@ extension Renderer {
                     let message = "\(name) is not a chart name"
                     throw Broken(findings: [.error(.buildFailed, file: names[chart.file], line: 1, message)])
                 }
-                let isVendored: Bool = charts.isVendored(name, in: chart)
+                let isVendored: Bool = charts.isVendored(dependency, in: chart)
                 if let source = charts.source(of: dependency, in: chart) {
                     dependency["repository"] = isVendored ? .string("file://\(source.directory)") : nil
                     if !isVendored { pending.append((source, place.appending("charts/\(name)"))) }
-                } else if !isVendored {
-                    if let path = chart.path(of: dependency), permissions.permitsReading(path),
-                        !path.isInEmptySubmodule
-                    {
-                        let message = "the dependency \(name) is not in \(names[path])"
-                        let line: Int = chart.line(of: name)
-                        throw Broken(findings: [.error(.missingPath, file: names[chart.file], line: line, message)])
-                    }
+                } else if !isVendored, try await !addArchive(of: dependency, in: chart, at: place, to: &stage) {
                     missing.insert(name)
-                    guard permissions.renderersMayDownload else { continue }
+                    continue
                 }
                 kept.append(.map(dependency))
             }
             var content: ValueMap = chart.content
             content["dependencies"] = .list(kept)
             stage.add(content, at: place.appending(Chart.fileName))
-            var omitted: [String] = ["charts", Chart.requirementsName, "requirements.lock", "Chart.lock", ".git"]
+            var omitted: [String] = ["charts", Chart.requirementsName, ".git"] + Chart.lockNames
             if place == topPlace, !withDefaults { omitted.append(chart.valuesFile.name) }
             if !permissions.renderersMayDownload, permissions.permitsReading(chart.schemaFile),
                 try chart.schemaRefersToURL()
@@ -205,9 +210,37 @@ extension Renderer {
                 omitted.append(chart.schemaFile.name)
             }
             try stage.linkEntries(of: chart.directory, into: place, except: omitted)
-            try stage.linkEntries(of: chart.directory.appending("charts"), into: place.appending("charts"))
+            let archives: [(name: String, isCurrent: Bool)] = chart.dependencies.flatMap {
+                charts.archives(of: $0, in: chart)
+            }
+            let stale = Set(archives.map(\.name)).subtracting(archives.filter(\.isCurrent).map(\.name))
+            try stage.linkEntries(
+                of: chart.directory.appending("charts"), into: place.appending("charts"), except: Array(stale))
         }
         let message = "the chart depends on itself, or on more than \(Self.chartsMax) local charts"
         throw Broken(findings: [.error(.buildFailed, file: names[top.file], line: 1, message)])
+    }
+
+    /// Adds a dependency that is not in the repository. Returns false if it is not downloaded.
+    private func addArchive(of dependency: ValueMap, in chart: Chart, at place: Path, to stage: inout Stage)
+        async throws -> Bool
+    {
+        let name: String = dependency.text("name")
+        let file: String = names[chart.file]
+        if let path = chart.path(of: dependency) {
+            guard permissions.permitsReading(path), !path.isInEmptySubmodule else { return false }
+            let message = "the dependency \(name) is not in \(names[path])"
+            throw Broken(findings: [.error(.missingPath, file: file, line: chart.line(of: name), message)])
+        }
+        guard !dependency.text("repository").isEmpty else { return false }
+        guard let version = chart.version(of: dependency) else {
+            let message = "the lock file has no matching version of \(name)"
+            let remedy = "run `helm dependency update`"
+            throw Broken(findings: [.error(.buildFailed, file: file, line: chart.line(of: name), message, remedy)])
+        }
+        let remote = RemoteChart(repository: dependency.text("repository"), name: name, version: version)
+        guard let bytes = try await archive(of: remote, namedIn: file, on: stage) else { return false }
+        stage.add(bytes, at: place.appending("charts/\(name)-\(version.filter { $0 != "/" }).tgz"))
+        return true
     }
 }

@@ -9,10 +9,16 @@ extension Renderer {
     func renderKustomization(_ unit: inout Unit, on stage: Stage) async throws {
         let all: [Kustomization] = unit.kustomizations
         for kustomization in all {
-            let file: String = names[kustomization.file]
+            let file: String = names[kustomization.isGenerated ? unit.file : kustomization.file]
             unit.notes += kustomization.omissions.map {
                 .notRendered(file: file, line: $0.line, $0.part, remedy: $0.remedy)
             }
+            let outside: [Verdict] = kustomization.outsideResources.map {
+                .error(
+                    .missingPath, file: file, line: $0.line, "\($0.text) is outside the repository",
+                    Permissions.outsideRemedy)
+            }
+            guard outside.isEmpty else { throw Broken(findings: outside) }
             guard let problem = kustomization.problem else { continue }
             guard !TemplateText.explainsSyntaxError(in: try kustomization.file.read()) else {
                 throw Withheld(reason: "\(file) is a template")
@@ -30,7 +36,7 @@ extension Renderer {
         let entries: [ManifestReader.Entry] = ManifestReader.read(output, file: "")
         let hasProblems: Bool = entries.contains { $0.manifest == nil }
         let documents: [Outline] = hasProblems ? try ConfigurationFile(output).documents.map(\.outline) : []
-        unit.entries = entries.filter { $0.manifest.map(OtherTools.owns) != true }.map { entry in
+        unit.entries = entries.filter { $0.manifest.map(OtherTools.owns(_:)) != true }.map { entry in
             entry.map { located($0, in: all[0]) }.mapError { located($0, among: documents, in: all[0]) }
         }
     }
@@ -101,10 +107,16 @@ extension Renderer {
         }
     }
 
-    private func build(_ all: [Kustomization], on stage: Stage) async throws -> [UInt8] {
-        guard var words = find("kustomize").map({ [$0, "build"] }) ?? find("kubectl").map({ [$0, "kustomize"] }) else {
+    /// Returns the command that builds a kustomization.
+    func kustomize() throws -> [String] {
+        guard let words = find("kustomize").map({ [$0, "build"] }) ?? find("kubectl").map({ [$0, "kustomize"] }) else {
             throw Withheld(reason: "neither kustomize nor kubectl is on the PATH", remedy: "install one of them")
         }
+        return words
+    }
+
+    private func build(_ all: [Kustomization], on stage: Stage) async throws -> [UInt8] {
+        var words: [String] = try kustomize()
         var stage: Stage = stage
         for kustomization in all {
             var content: ValueMap = kustomization.content

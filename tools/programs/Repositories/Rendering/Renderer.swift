@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import Manifests
 import OfflineValidation
 import Posix
 
@@ -24,6 +25,7 @@ struct Renderer: Sendable {
     let validation: Validator.Settings
     let variables: [String: String]
     let charts: LocalCharts
+    let cache: ChartCache
     /// The YAML and JSON files of the repository, other than templates.
     let dataFiles: [Path]
     private let environment: [String: String]
@@ -38,6 +40,7 @@ struct Renderer: Sendable {
         validation = options.validation
         variables = options.settings.variables
         charts = layout.charts
+        cache = options.chartCache
         dataFiles = layout.dataFiles
         environment = options.environment
         let programs: [String] = ["helm", "kustomize", "kubectl"].compactMap { Self.find($0, in: options.environment) }
@@ -72,6 +75,7 @@ struct Renderer: Sendable {
         do {
             let root = Path(resolving: try Files.makeTemporaryDirectory(prefix: "martlet-render-"))
             await render(&unit, on: Stage(root: root))
+            if !unit.isRendered { unit.entries = [] }
             try Files.removeDirectory(root.description)
         } catch { throw .temporaryDirectory(error) }
         return unit
@@ -79,23 +83,32 @@ struct Renderer: Sendable {
 
     private func render(_ unit: inout Unit, on stage: Stage) async {
         do {
-            if case .chart(let chart, let release) = unit.source {
-                try await render(chart, release, into: &unit, on: stage)
-            } else {
-                try await renderKustomization(&unit, on: stage)
+            switch unit.source {
+            case .chart(let chart, let release): try await render(chart, release, into: &unit, on: stage)
+            case .remoteChart(let chart, let release): try await render(chart, release, into: &unit, on: stage)
+            case .kustomization: try await renderKustomization(&unit, on: stage)
+            case .files: try readFiles(into: &unit)
+            case .named, .directory, .unavailable: return
             }
+            if let deployment = unit.deployment { try await complete(&unit, as: deployment, on: stage) }
             unit.isRendered = true
         } catch let broken as Broken {
             let title: String = unit.title(names)
-            unit.notes += broken.findings.map { finding in
+            unit.notes += broken.findings.map { [unit] finding in
                 var finding: Verdict = finding
                 finding.unit = title
+                // Without a line, the cause may be in what the deployment adds to the kustomization.
+                if let top = unit.kustomizations.first, top.isEdited, let file = unit.deployment?.file,
+                    finding.origin.file == names[top.file], finding.origin.line == 1
+                {
+                    finding.origin.file = names[file]
+                }
                 return finding
             }
         } catch {
             let failure: Withheld = error as? Withheld ?? Withheld(reason: "\(error)")
             var note = Verdict.notRendered(file: names[unit.file], failure.reason, remedy: failure.remedy)
-            if unit.release?.isBare == false { note.unit = unit.title(names) }
+            if unit.deployment != nil || unit.release?.isBare == false { note.unit = unit.title(names) }
             unit.notes.append(note)
             unit.needsValues = failure.needsValues
             unit.quotesTool = failure.quotesTool

@@ -87,6 +87,11 @@ struct ToolMessage: Error {
                 "chart.metadata")
     }
 
+    /// Whether a repository has responded to `helm pull`, and lacks the chart or its version.
+    var isAboutMissingChart: Bool {
+        cause == .broken && (has("not found in ", "could not locate a version") || text.hasSuffix(": not found"))
+    }
+
     /// Whether a values schema cannot be used. Helm puts a dash before each value that a sound one rejects.
     var isAboutSchema: Bool { has("specifications of the schema") && (!has(" - ") || has("metaschema")) }
 

@@ -18,11 +18,12 @@ final class DownloadCache {
     private static let bytesMax = 64 << 20
     private static let requestsMax = 8
 
-    init() {
-        let environment: [String: String] = ProcessInfo.processInfo.environment.filter { !$0.value.isEmpty }
-        directory = (environment["XDG_CACHE_HOME"] ?? environment["HOME"].map { "\($0)/.cache" }).map {
-            "\($0)/martlet/schemas"
-        }
+    init() { directory = Self.root(in: ProcessInfo.processInfo.environment).map { "\($0)/schemas" } }
+
+    /// Returns Martlet's directory among the user's caches.
+    static func root(in environment: [String: String]) -> String? {
+        let set: [String: String] = environment.filter { !$0.value.isEmpty }
+        return (set["XDG_CACHE_HOME"] ?? set["HOME"].map { "\($0)/.cache" }).map { "\($0)/martlet" }
     }
 
     /// Returns nil if the server has no such file. An outdated copy is used if the server cannot be reached.

@@ -7,22 +7,29 @@ struct Chart: Sendable {
     let directory: Path
     private(set) var content = ValueMap()
     private(set) var dependencies: [ValueMap] = []
+    /// The dependencies in the lock file, if there is one.
+    private(set) var locked: [ValueMap]?
     private(set) var problem: (file: Path, cause: ConfigurationFile.Problem)?
 
     static let fileName = "Chart.yaml"
     /// Lists the dependencies of a chart for Helm 2.
     static let requirementsName = "requirements.yaml"
+    static let lockNames: [String] = ["Chart.lock", "requirements.lock"]
 
     /// Returns nil if the directory has no chart that may be read.
     init?(in directory: Path, _ permissions: Permissions) {
         self.directory = directory
         guard file.isFile, permissions.permitsReading(file) else { return nil }
-        for path in [file, directory.appending(Self.requirementsName)]
+        for path in ([Self.fileName, Self.requirementsName] + Self.lockNames).map(directory.appending)
         where path.isFile && permissions.permitsReading(path) {
             do throws(ConfigurationFile.Problem) {
                 let map: ValueMap = try ConfigurationFile(at: path).maps.first ?? ValueMap()
                 if path == file { content = map }
-                if map["dependencies"] != nil { dependencies = map.maps("dependencies") }
+                if Self.lockNames.contains(path.name) {
+                    locked = map.maps("dependencies")
+                } else if map["dependencies"] != nil {
+                    dependencies = map.maps("dependencies")
+                }
             } catch { problem = (path, error) }
         }
     }
@@ -53,6 +60,35 @@ struct Chart: Sendable {
     func ignores(_ file: Path) -> Bool {
         file.isYAML && (isOtherValues(file) || !owns(file) && file.name != Self.requirementsName)
             && !directory.appending("templates").allFiles.contains { $0.mentions(".Files") }
+    }
+
+    /// Whether a file is in the directory of a chart, but neither Helm nor a template names it.
+    static func leavesUnread(_ file: Path) -> Bool {
+        guard let directory = file.parent.lineage.first(where: { $0.appending(fileName).isFile }) else { return false }
+        let top: String = file.components[directory.components.count]
+        let parts: [String] = [
+            "templates", "crds", "charts", "values.yaml", "values.schema.json", fileName, requirementsName,
+        ]
+        return !(parts + lockNames + Kustomization.fileNames).contains(top)
+            && !directory.appending("templates").allFiles.contains { $0.mentions(".Files") && $0.mentions("\"\(top)") }
+    }
+
+    /// Whether two renderings may differ. A wrong "no" only shows a random value as a change.
+    var mayBeRandom: Bool {
+        !dependencies.isEmpty || directory.appending("charts").exists || !directory.allLinks.isEmpty
+            || directory.allFiles.contains {
+                $0.mentions(
+                    "rand", "genCA", "genSelf", "genSigned", "genPrivate", "uuidv4", " now", "(now", "{now", "htpasswd",
+                    "crypt", "shuffle", "keys ")
+            }
+    }
+
+    /// Returns the version of a dependency in the lock, or else its constraint. Nil if the lock is out of date.
+    func version(of dependency: ValueMap) -> String? {
+        let constraint: String = dependency["version"]?.scalarText ?? ""
+        guard let locked else { return constraint }
+        return locked.filter { $0.text("name") == dependency.text("name") }.compactMap { $0["version"]?.scalarText }
+            .first { LocalCharts.version($0, matches: constraint) != false }
     }
 
     private func isOtherValues(_ file: Path) -> Bool {

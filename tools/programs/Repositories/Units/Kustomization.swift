@@ -33,6 +33,12 @@ struct Kustomization: Sendable {
     private(set) var inputs: [Path] = []
     /// What the plugins that do not run would read.
     private(set) var pluginFiles: [Path] = []
+    /// The resources that a controller would not find, because their paths leave the repository.
+    private(set) var outsideResources: [(line: Int, text: String)] = []
+    /// Whether only Flux creates the file.
+    private(set) var isGenerated = false
+    /// Whether Flux or Argo CD has added to it.
+    private(set) var isEdited = false
     private let permissions: Permissions
 
     private struct Needs {
@@ -72,6 +78,45 @@ struct Kustomization: Sendable {
         for chart in content.maps("helmCharts") { inputs.append(chartHome(in: map).appending(chart.text("name"))) }
     }
 
+    init(generatedIn directory: Path, _ permissions: Permissions) {
+        file = directory.appending(Self.fileNames[0])
+        self.permissions = permissions
+        isGenerated = true
+        content["resources"] = .list([])
+    }
+
+    /// Returns the kustomization with further fields, as Flux and Argo CD edit it before the build.
+    func edited(with overlay: ValueMap) -> Kustomization {
+        var result: Kustomization = self
+        for entry in overlay.entries where !entry.value.isUnset {
+            result.isEdited = true
+            switch entry.value {
+            case .list(let list):
+                // An image or a number of replicas replaces the entry of its name.
+                let names: [Value?] = list.map { $0.asMap?["name"] }.filter { $0 != nil }
+                let kept: [Value] = (content[entry.key]?.asList ?? []).filter { !names.contains($0.asMap?["name"]) }
+                let added: [Value] = list.compactMap { result.allowed($0, of: entry.key, line: 1) }
+                result.content[entry.key] = .list(kept + added.filter { $0.asString == nil || !kept.contains($0) })
+            case .map(let map): for member in map.entries { result.content[at: entry.key, member.key] = member.value }
+            default: result.content[entry.key] = entry.value
+            }
+        }
+        return result
+    }
+
+    /// Returns this kustomization, followed by those that it includes.
+    func closure(_ kustomization: (Path) -> Kustomization?) -> [Kustomization] {
+        var all: [Kustomization] = [self]
+        var pending: [Path] = children
+        var seen: Set<Path> = [directory]
+        while let path = pending.popLast() {
+            guard seen.insert(path).inserted, let next = kustomization(path) else { continue }
+            all.append(next)
+            pending += next.children
+        }
+        return all
+    }
+
     var directory: Path { file.parent }
     /// kustomize rejects a file that says nothing.
     var isEmpty: Bool {
@@ -98,6 +143,12 @@ struct Kustomization: Sendable {
         let needs: Needs = needs(of: element, in: field)
         let texts: [String] = needs.paths.filter { !$0.contains("://") }
         let paths: [Path] = texts.map(directory.appending)
+        if isResource, let path = paths.first, permissions.root(of: path) == nil,
+            permissions.repositories.contains(where: { $0.contains(file) })
+        {
+            outsideResources.append((line, texts[0]))
+            return nil
+        }
         if let omission = zip(texts, paths).lazy.compactMap({ [self] in unreadable($0, at: $1, line: line) }).first {
             omissions.append(omission)
             return nil

@@ -94,24 +94,12 @@ struct Layout {
         // Only those in a cycle are left after the top ones.
         for top in candidates.filter({ !included.contains($0.directory) }) + candidates
         where !covered.contains(top.directory) {
-            let all: [Kustomization] = closure(of: top)
+            let all: [Kustomization] = top.closure { kustomizations[$0] }
             covered.formUnion(all.map(\.directory))
             let files: [InputFile] = all.flatMap(\.resources).map { InputFile(names[$0]) }
             units.append(
                 Unit(source: .kustomization(all), directory: top.directory, variant: "kustomization", files: files))
         }
-    }
-
-    private func closure(of top: Kustomization) -> [Kustomization] {
-        var all: [Kustomization] = []
-        var pending: [Path] = [top.directory]
-        var seen: Set<Path> = []
-        while let directory = pending.popLast() {
-            guard seen.insert(directory).inserted, let next = kustomizations[directory] else { continue }
-            all.append(next)
-            pending += next.children
-        }
-        return all
     }
 
     /// A chart that installs the others is itself installed by hand, with the values of an environment.

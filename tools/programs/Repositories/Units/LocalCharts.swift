@@ -10,7 +10,7 @@ struct LocalCharts: Sendable {
     func source(of dependency: ValueMap, in chart: Chart) -> Chart? {
         if let path = chart.path(of: dependency) { return Chart(in: path, permissions) }
         let name: String = dependency.text("name")
-        guard !isVendored(name, in: chart) else { return nil }
+        guard !isVendored(dependency, in: chart) else { return nil }
         // A sibling is found also if the command line names only one chart.
         let sibling: Chart? = Chart(in: chart.directory.parent.appending(name).resolved, permissions)
         return ((sibling.map { [$0] } ?? []) + all).first { other in
@@ -18,15 +18,30 @@ struct LocalCharts: Sendable {
             other.name == name && !other.dependencies.contains { $0.text("name") == name }
                 && Self.version(
                     other.content["version"]?.scalarText ?? "", matches: dependency["version"]?.scalarText ?? "")
+                    == true
         }
     }
 
     /// Whether `charts` has the directory or the archive of a dependency.
-    func isVendored(_ name: String, in chart: Chart) -> Bool {
-        chart.directory.appending("charts").entries.contains { path in
-            guard path.name.hasSuffix(".tgz") else { return Chart(in: path, permissions)?.name == name }
-            let version: Substring = path.name.dropFirst(name.count + 1).trimmingPrefix("v")
-            return path.name == "\(name).tgz" || path.name.hasPrefix("\(name)-") && version.first?.isNumber == true
+    func isVendored(_ dependency: ValueMap, in chart: Chart) -> Bool {
+        archives(of: dependency, in: chart).contains(where: \.isCurrent)
+            || chart.directory.appending("charts").entries.contains {
+                Chart(in: $0, permissions)?.name == dependency.text("name")
+            }
+    }
+
+    /// Returns the archives in `charts` that have the name of a dependency.
+    func archives(of dependency: ValueMap, in chart: Chart) -> [(name: String, isCurrent: Bool)] {
+        let name: String = dependency.text("name")
+        let wanted: String = chart.version(of: dependency) ?? dependency["version"]?.scalarText ?? ""
+        // The archive of a local chart lacks its later changes.
+        let isLocal: Bool = chart.path(of: dependency).flatMap { Chart(in: $0, permissions) } != nil
+        return chart.directory.appending("charts").entries.map(\.name).filter { $0.hasSuffix(".tgz") }.compactMap {
+            file in
+            if file == "\(name).tgz" { return (file, !isLocal) }
+            let version = String(file.dropFirst(name.count + 1).dropLast(4).trimmingPrefix("v"))
+            guard file.hasPrefix("\(name)-"), version.first?.isNumber == true else { return nil }
+            return (file, !isLocal && Self.version(version, matches: wanted) != false)
         }
     }
 
@@ -46,22 +61,25 @@ struct LocalCharts: Sendable {
         }
     }
 
-    /// Knows exact versions, wildcards, and one `^`, `~` or `>=`. Any other constraint does not match.
-    private static func version(_ version: String, matches constraint: String) -> Bool {
+    /// Knows exact versions, wildcards, and one `^`, `~` or `>=`. Returns nil for any other constraint.
+    static func version(_ version: String, matches constraint: String) -> Bool? {
         if version == constraint { return true }
+        if RemoteChart.isExact(constraint) {
+            return Set([version, constraint].map { String($0.trimmingPrefix("v").prefix { $0 != "+" }) }).count == 1
+        }
         let operation = String(constraint.prefix { "^~>= ".contains($0) }.trimmed)
         let parts: [String] = constraint.drop { "^~>= v".contains($0) }.split(separator: ".").map(String.init)
         let fixed: [String] = Array(parts.prefix { !["x", "X", "*"].contains($0) })
         let wanted: [Int] = fixed.compactMap { Int($0) }
         let actual: [Int] = version.trimmingPrefix("v").split(separator: ".").compactMap { Int($0) }
-        guard wanted.count == fixed.count, actual.count == 3, !version.contains("-") else { return false }
+        guard wanted.count == fixed.count, actual.count == 3, !version.contains("-") else { return nil }
         let equalCount: Int
         switch operation {
         case "", "=": equalCount = wanted.count
         case "~": equalCount = 2
         case "^": equalCount = wanted.first == 0 ? 2 : 1
         case ">=": equalCount = 0
-        default: return false
+        default: return nil
         }
         return actual.starts(with: wanted.prefix(equalCount)) && !actual.lexicographicallyPrecedes(wanted)
     }

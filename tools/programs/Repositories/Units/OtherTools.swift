@@ -29,6 +29,13 @@ enum OtherTools {
             && (identity.name.isEmpty || manifest.outline?["spec"] == nil)
     }
 
+    static func owns(entry: ManifestReader.Entry) -> Bool {
+        switch entry {
+        case .success(let manifest): owns(manifest)
+        case .failure(let problem): if case .foreign = problem.cause { true } else { false }
+        }
+    }
+
     /// Whether a document of a kind without a definition is a report or a configuration file.
     static func lacksObjectFields(_ manifest: Manifest) -> Bool {
         guard let keys = manifest.outline?.members.map(\.key) else { return false }

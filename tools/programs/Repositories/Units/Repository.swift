@@ -7,7 +7,7 @@ import Wire
 struct Repository {
     let names: PathNames
     private(set) var units: [Unit]
-    /// The units outside the named paths that were searched for releases.
+    /// The units outside the named paths that were searched for deployments.
     private(set) var outsideUnits: [Unit] = []
     let renderer: Renderer
     let excludedCount: Int
@@ -17,21 +17,34 @@ struct Repository {
     private(set) var graph: IncludeGraph
     /// By the root of each repository.
     private var deployments: [Path: Deployments] = [:]
-    /// The values files of charts that are not in the repository.
-    private(set) var remoteValues: Set<Path> = []
     private(set) var unlisted: [IncludeGraph.Unlisted] = []
     /// Findings that belong to no unit.
     private(set) var notes: [Verdict] = []
+    /// The units of the layout whose files are deployed.
+    private(set) var replaced: Set<Unit.ID> = []
+    private(set) var deployedFiles = DeployedFiles([])
     private let options: RepositoryCheck.Options
+    private let layout: Layout
+    /// Of the whole repository, also if only a part is named.
+    private let wholeLayout: Layout
+    private let selection: Selection
 
     /// Larger files without objects are data, whose syntax is not checked.
     private static let otherFileBytesMax = 64 * 1024
 
     init(_ paths: [String], without others: [String], _ options: RepositoryCheck.Options) async throws {
+        try self.init(unrendered: paths, without: others, options)
+        var search: DeploymentSearch = try await search()
+        while try await search.select(where: \.mayBeRedefined) {}
+        try adopt(search)
+    }
+
+    /// Has the units of the layout, until it adopts the result of its search.
+    init(unrendered paths: [String], without others: [String], _ options: RepositoryCheck.Options) throws {
         self.options = options
         names = PathNames(paths)
         reader.skipsIgnored = true
-        let layout = try Layout(
+        layout = try Layout(
             paths, without: PathNames(others).directories, reader: &reader, options.settings, options.permissions)
         excludedCount = layout.excludedCount
         units = layout.units
@@ -40,23 +53,39 @@ struct Repository {
             .notRendered(file: $0, "the link leads out of the repository", remedy: Permissions.outsideRemedy)
         }
         renderer = Renderer(layout, names: names, options)
-        let surroundings: Surroundings? = try Surroundings(of: layout, names, without: others, options)
-        let selection = Selection(options.changedPaths, [graph] + (surroundings.map { [$0.graph] } ?? []))
+        let surroundings: Surroundings? = try Surroundings(of: names, without: others, options)
+        wholeLayout = surroundings?.layout ?? layout
+        selection = Selection(options.changedPaths, [graph] + (surroundings.map { [$0.graph] } ?? []))
         units += surroundings?.units ?? []
         for index in units.indices { units[index].isSelected = selection.has(units[index]) }
         try readUnits { !$0.needsRendering }
         removeTestFiles()
-        restrictLoading(in: surroundings?.layout ?? layout)
-        var search = ReleaseSearch(units, renderer: renderer, selection: selection, graph: graph, options)
+    }
+
+    /// Finds the deployments, and renders the units that read a changed file.
+    func search() async throws -> DeploymentSearch {
+        var search = DeploymentSearch(
+            units, files: wholeLayout.dataFiles, renderer: renderer, selection: selection, graph: graph, options)
         try await search.run()
+        return search
+    }
+
+    mutating func adopt(_ search: DeploymentSearch) throws {
+        // Files without objects keep their notes.
+        notes += units.filter { search.replaced.contains($0.id) && !$0.isOutside }.flatMap(\.notes)
         units = search.units.filter { !$0.isOutside }
         outsideUnits = search.units.filter(\.isOutside)
+        replaced = search.replaced
+        deployedFiles = DeployedFiles(units)
+        restrictLoading(in: wholeLayout)
         try readUnits { !$0.isAsApplied }
-        followDeployments()
-        for index in units.indices where !units[index].needsRendering {
+        let remoteValues = Set(units.filter(\.isRemote).flatMap { $0.release?.values ?? [] })
+        for index in units.indices where !units[index].needsRendering && !units[index].isNamed {
+            units[index].entries.removeAll { [deployedFiles] in deployedFiles.contains(Path(resolving: $0.file)) }
             // Their syntax is not only a warning.
-            units[index].notes.removeAll { [remoteValues] in remoteValues.contains(Path(resolving: $0.origin.file)) }
+            units[index].notes.removeAll { remoteValues.contains(Path(resolving: $0.origin.file)) }
         }
+        followDeployments(search.written)
         notes += ValuesFiles.notes(in: layout, units: units, deployed: remoteValues, selection, names, options)
     }
 
@@ -96,7 +125,7 @@ struct Repository {
                 restrictions[root]
                 ?? LoadRestrictions(root: root, files: layout.dataFiles + layout.charts.all.flatMap(\.templates))
             restrictions[root] = found
-            units[index].notes += found.notes(about: unit, names)
+            units[index].notes.insert(contentsOf: found.notes(about: unit, names), at: 0)
         }
     }
 
@@ -116,23 +145,22 @@ struct Repository {
     }
 
     /// Completes the graph with the paths in the objects.
-    private mutating func followDeployments() {
-        deployments = Deployments.byRoot(of: units + outsideUnits, options.permissions, base: names.base)
+    private mutating func followDeployments(_ written: WrittenObjects) {
+        deployments = Deployments.byRoot(of: units + outsideUnits, written, options.permissions, base: names.base)
         for unit in units where !unit.isNamed {
             guard let found = options.permissions.root(of: unit.directory).flatMap({ deployments[$0] }) else {
                 continue
             }
             for manifest in unit.manifests where manifest.identity.isCustom {
-                let values: [Path] = found.remoteValues(of: manifest)
-                let paths: [Path] = found.paths(of: manifest) + values + found.missingCharts(of: manifest).map(\.file)
+                let paths: [Path] = found.paths(of: manifest) + found.missingCharts(of: manifest).map(\.file)
                 if !paths.isEmpty { graph.add(.deployment, from: Path(resolving: manifest.origin.file), to: paths) }
-                remoteValues.formUnion(values)
             }
         }
         let plain: [Manifest] = units.filter { !$0.needsRendering && !$0.isNamed }.flatMap(\.manifests)
         let files: [String] = Set(plain.filter { !OtherTools.lacksObjectFields($0) }.map(\.origin.file)).sorted()
         unlisted = graph.unlisted(
-            files: files.map { Path(resolving: $0) }, tops: units.filter { !$0.kustomizations.isEmpty })
+            files: files.map { Path(resolving: $0) },
+            tops: units.filter { $0.deployment == nil && !$0.kustomizations.isEmpty })
     }
 
     private mutating func read(_ file: InputFile, into index: Int) throws {
@@ -164,12 +192,7 @@ struct Repository {
             if !files.isEmpty { graph.add(.test, from: Path(resolving: manifest.origin.file), to: files) }
         }
         let count: Int = entries.count
-        entries.removeAll { entry in
-            switch entry {
-            case .success(let manifest): OtherTools.owns(manifest)
-            case .failure(let problem): if case .foreign = problem.cause { true } else { false }
-            }
-        }
+        entries.removeAll(where: OtherTools.owns(entry:))
         otherToolsCount += count - entries.count
     }
 

@@ -4,17 +4,14 @@ import Manifests
 struct Surroundings {
     let layout: Layout
     let graph: IncludeGraph
-    /// The units outside the named directories that may install charts.
+    /// The units outside the named directories that may deploy others.
     let units: [Unit]
 
-    /// Returns nil if the whole repository is named, or the rest cannot matter.
-    init?(of named: Layout, _ names: PathNames, without others: [String], _ options: RepositoryCheck.Options)
+    /// Returns nil if the whole repository is named, or no directory is.
+    init?(of names: PathNames, without others: [String], _ options: RepositoryCheck.Options)
         throws(InputError)
     {
-        let hasOutsideFiles: Bool = named.kustomizations.values.contains {
-            !LoadRestrictions.outsideFiles(of: $0).isEmpty
-        }
-        guard !named.charts.all.isEmpty || hasOutsideFiles, let root = options.permissions.root(of: names.base),
+        guard !names.directories.isEmpty, let root = options.permissions.root(of: names.base),
             options.permissions.repositories.contains(root), !names.directories.contains(root)
         else { return nil }
         var reader = ObjectFiles()
@@ -26,12 +23,12 @@ struct Surroundings {
         self.layout = layout
         self.graph = graph
         units = layout.units.compactMap { found in
-            guard !named.charts.all.isEmpty, !names.directories.contains(where: { $0.contains(found.directory) })
+            guard !names.directories.contains(where: { $0.contains(found.directory) })
             else { return nil }
             var unit: Unit = found
             unit.isOutside = true
-            let mayInstall: Bool = unit.files.contains { Deployments.mayInstallCharts(Path(resolving: $0.path)) }
-            return unit.needsRendering || graph.isApplied(unit) && mayInstall ? unit : nil
+            let mayDeploy: Bool = unit.files.contains { Deployments.mayDeploy(Path(resolving: $0.path)) }
+            return unit.needsRendering || graph.isApplied(unit) && mayDeploy ? unit : nil
         }
     }
 }

@@ -11,6 +11,11 @@ struct Unit: Sendable {
         case chart(Chart, Release)
         /// The top kustomization, followed by those that it includes.
         case kustomization([Kustomization])
+        case remoteChart(RemoteChart, Release)
+        /// The manifests of a directory that Flux or Argo CD deploys.
+        case files
+        /// A deployment that cannot be rendered, for the reason in its notes.
+        case unavailable
     }
 
     struct ID: Hashable, Sendable {
@@ -18,7 +23,7 @@ struct Unit: Sendable {
         let variant: String
     }
 
-    /// The file, the kustomization or the chart at which a chain of Applications or HelmReleases begins.
+    /// The file, the kustomization or the chart at which a chain of deployments begins.
     struct Deployer: Sendable {
         let path: Path
         let values: [Path]
@@ -28,14 +33,22 @@ struct Unit: Sendable {
     let directory: Path
     /// Tells the units of one directory apart. It is the same in all versions of the repository.
     var variant = ""
-    /// The units whose objects lead to this release, from the first on.
+    /// The units whose objects lead to this deployment, from the first on.
     var ancestors: [ID] = []
     var deployer: Deployer?
+    /// Nil for a unit of the layout.
+    var deployment: Deployment?
+    /// The charts, kustomizations and manifests of the deployment.
+    var deployedFiles: [Path] = []
+    /// Whether the changed files can affect the object that deploys the unit.
+    var mayBeRedefined = false
+    /// The variables of Flux that are left in its objects.
+    var unknownVariables: Set<String> = []
     /// The files that are read as they are. For a chart or a kustomization, only if it is not rendered.
     var files: [InputFile] = []
     /// False if the unit only supplies definitions and policies.
     var isSelected = true
-    /// Whether the unit is outside the named paths, and is only searched for releases.
+    /// Whether the unit is outside the named paths, and is only searched for deployments.
     var isOutside = false
     var isRendered = false
     /// Whether the last note quotes Helm or kustomize, which can quote any value.
@@ -48,18 +61,41 @@ struct Unit: Sendable {
     /// Findings about the unit and its files, as opposed to its objects.
     var notes: [Verdict] = []
 
-    var id: ID { ID(directory: directory, variant: variant) }
+    /// A deployment stays the same unit if its source changes.
+    var id: ID { ID(directory: deployment?.root ?? directory, variant: variant) }
     /// False for a chart or a kustomization that is not rendered, whose files lack their values and patches.
     var isAsApplied: Bool { isRendered == needsRendering }
     var manifests: [Manifest] { entries.compactMap(\.manifest) }
     var isNamed: Bool { if case .named = source { true } else { false } }
-    var release: Release? { if case .chart(_, let release) = source { release } else { nil } }
     var kustomizations: [Kustomization] { if case .kustomization(let all) = source { all } else { [] } }
-    var needsRendering: Bool { release != nil || !kustomizations.isEmpty }
+    var needsRendering: Bool { deployment != nil || release != nil || !kustomizations.isEmpty }
+    var isUnavailable: Bool { if case .unavailable = source { true } else { false } }
+    /// Whether the repository lacks something that is needed to render any of its objects.
+    var isRemote: Bool { if case .remoteChart = source { true } else { isUnavailable } }
+    /// Whether the unit is checked only while no deployment of its files is known.
+    var isFallback: Bool { deployment == nil && !isNamed && release?.isFallback != false }
+    var hasErrors: Bool { notes.contains { $0.findings.contains { $0.severity == .error } } }
+    /// Of objects that name none.
+    var namespace: String? { release?.namespace ?? deployment?.namespace }
+
+    var release: Release? {
+        switch source {
+        case .chart(_, let release), .remoteChart(_, let release): release
+        case .named, .directory, .kustomization, .files, .unavailable: nil
+        }
+    }
+
+    /// What the rendering reads, other than the files of a chart.
+    var inputs: [Path] {
+        let own: [Path] = chart == nil ? deployedFiles + kustomizations.flatMap(\.inputs) : []
+        return own + (release?.files ?? []) + (deployment?.inputs ?? [])
+    }
 
     var chart: Chart? { if case .chart(let chart, _) = source { chart } else { nil } }
-    /// The Chart.yaml or the top kustomization; the directory of any other unit.
-    var file: Path { chart?.file ?? kustomizations.first?.file ?? directory }
+    /// The Chart.yaml, the top kustomization, or the file of the deployment; the directory of any other unit.
+    var file: Path {
+        chart?.file ?? kustomizations.first.flatMap { $0.isGenerated ? nil : $0.file } ?? deployment?.file ?? directory
+    }
 
     /// `charts/web with production.yaml, as Application web of argocd/web.yaml`
     func title(_ names: PathNames) -> String {
@@ -68,8 +104,8 @@ struct Unit: Sendable {
             return names[path] + (others.isEmpty ? "" : " with \(others.joined(separator: ", "))")
         }
         let own: String = title(directory, release?.values ?? [])
-        guard case .deployment(let object)? = release?.origin, let deployer else { return own }
-        return "\(own), as \(object) of \(title(deployer.path, deployer.values))"
+        guard let deployment, let deployer else { return own }
+        return (isRemote ? "" : "\(own), as ") + "\(deployment.title) of \(title(deployer.path, deployer.values))"
     }
 }
 

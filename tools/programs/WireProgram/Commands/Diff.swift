@@ -20,8 +20,9 @@ struct Diff: AsyncParsableCommand {
             whose pods will restart, what the server would reject, and removed claims, namespaces and \
             CustomResourceDefinitions. It never prints the values of a Secret.
 
-            The exit status is 0 without changes, 1 with changes, and greater after an error, such as a chart that \
-            does not render.
+            A line that begins with ? names each changed file and each deployment that is not compared. The exit \
+            status is 0 without changes, 1 with changes or such lines, and greater after an error, such as a chart \
+            that does not render.
             """)
 
     @Argument(help: ArgumentHelp("Files and directories. (default: .)", valueName: "path"))

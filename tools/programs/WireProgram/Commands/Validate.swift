@@ -23,8 +23,8 @@ struct Validate: AsyncParsableCommand {
                 martlet validate new/ --previous old/
                 helmfile template | martlet validate -f -
 
-            A chart is rendered once for each Argo CD Application or Flux HelmRelease that installs it. Each release, \
-            top kustomization and plain directory is checked as its own cluster, with the decoding, \
+            Each deployment of Argo CD and Flux is rendered with its values and patches. Each of them, and each other \
+            chart, top kustomization and plain directory, is checked as its own cluster, with the decoding, \
             defaults, validation, admission and warnings of Kubernetes. Rendering uses the helm, and the kustomize or \
             kubectl, on the PATH, in a sandbox. SOPS values and ${VARIABLES} are unknown values. Webhooks are not called.
 

@@ -1,0 +1,178 @@
+"""martlet diff and martlet validate with what Flux and Argo CD deploy, remote charts, and files that lead nowhere."""
+
+import hashlib
+import json
+import os
+import subprocess
+
+import pytest
+
+from changes import CLAIM, URL, Change, archive, custom, deployment, flux, publish
+from repositories import (
+    RENDERERS,
+    Repository,
+    chart,
+    manifest,
+    needs_landlock,
+    needs_renderers,
+    service,
+    serving,
+    write,
+)
+
+pytestmark = needs_renderers
+
+REMOVED_CLAIM = "removed PersistentVolumeClaim data: !deletion"
+WEB_VERSIONS = {"1.0.0": chart("web", claim=CLAIM, service=service()), "1.1.0": chart("web", service=service())}
+
+
+def found(repository, *words):
+    return [line for line in repository.findings(".", *words) if "missing-schema" not in line]
+
+
+def remote(url, version, name="web"):
+    return custom("Application", name, source={"repoURL": url, "chart": "web", "targetRevision": version})
+
+
+def test_changed_files_that_lead_to_no_object_are_named(tmp_path):
+    named = [".hidden/a.yaml", "helmfile.d/live.yaml.gotmpl", "lib/a.libsonnet", "web/values/live.yaml"]
+    silent = ["README.md", ".github/workflows/ci.yml", "mkdocs.yml", "build/a.json"]
+    guarded = '{{ if .Capabilities.APIVersions.Has "a/v1" }}%s{{ end }}\n' + service()
+    old = {**chart("web", a=guarded % "a"), "gone.yaml": "a: 1", ".gitignore": "build/"}
+    edits = {"gone.yaml": None, "web/templates/a.yaml": guarded % "b", ".martlet.yaml": "exclude: [mkdocs.yml]"}
+    change = Change(tmp_path, old, dict.fromkeys(named + silent, "a: 2") | edits)
+    assert change.objects() == []
+    assert change.uncompared() == sorted([*named, "gone.yaml", "web/templates/a.yaml"])
+
+
+@pytest.mark.parametrize("prune", [True, False])
+def test_a_removed_deployment_shows_what_it_prunes(tmp_path, prune):
+    old = {"cluster/apps.yaml": flux("apps", "apps", prune=prune), "apps/db.yaml": flux("db", "db"), "db/a.yaml": CLAIM}
+    pruned = ["removed Kustomization db:", REMOVED_CLAIM] if prune else []
+    assert Change(tmp_path, old, {"cluster/apps.yaml": None}).objects() == ["removed Kustomization apps:", *pruned]
+
+
+def test_a_moved_claim_and_a_forced_update_get_no_mark(tmp_path):
+    source = {"repoURL": URL, "path": "db", "directory": {"recurse": True}}
+    old = {
+        "cluster/db.yaml": custom("Application", "db", source=source),
+        "cluster/web.yaml": flux("web", "web", force=True),
+        "db/a/claim.yaml": CLAIM,
+        "db/a/service.yaml": service(),
+        "web/web.yaml": deployment(spec="replicas: 0"),
+    }
+    edits = {"db/a/claim.yaml": None, "db/b/claim.yaml": CLAIM, "web/web.yaml": deployment(spec="replicas: 0", app="b")}
+    assert Change(tmp_path, old, edits).objects() == [
+        "changed Deployment web: spec.selector.matchLabels.app spec.template.metadata.labels.app"
+    ]
+
+
+def test_validate_counts_what_it_does_not_render_as_deployed(tmp_path):
+    patch = {"target": {"kind": "Service"}, "patch": "[{op: replace, path: /spec/prts/0, value: 1}]"}
+    unrendered = {
+        "chart": remote("https://example.invalid", "1.0.0"),
+        "field": flux("field", "web", later=True),
+        "secret": flux("secret", "web", postBuild={"substituteFrom": [{"kind": "Secret", "name": "a"}]}),
+        "set": custom("ApplicationSet", "set", generators=[{"clusters": {}}]),
+    }
+    files = {
+        **{f"cluster/{name}.yaml": text for name, text in unrendered.items()},
+        "cluster/patch.yaml": flux("patch", "web", patches=[patch]),
+        "cluster/port.yaml": flux("port", "web", postBuild={"substitute": {"PORT": "80000"}}),
+        "web/web.yaml": service(port="${PORT}"),
+    }
+    repository = Repository(tmp_path, files)
+    assert found(repository) == [
+        "cluster/chart.yaml:1 not-rendered?",
+        "cluster/field.yaml:5 not-rendered?",
+        "cluster/patch.yaml:1 build-failed",
+        "cluster/secret.yaml:1 not-rendered?",
+        "cluster/set.yaml:5 not-rendered?",
+        "web/web.yaml:7 invalid-value",
+    ]
+    assert "not rendered as deployed: 5 of 6 deployments" in repository.run(".").stderr
+
+
+def test_new_objects_nulls_and_replicas_are_shown(tmp_path):
+    old = {"web.yaml": deployment(), "release.yaml": custom("HelmRelease", "a", values={"a": 1})}
+    edits = {
+        "web.yaml": deployment(spec="replicas: 1"),
+        "release.yaml": custom("HelmRelease", "a", values={"a": 1, "b": None}),
+        "map.yaml": manifest("ConfigMap", "a", "data: {a: shown}"),
+        "key.yaml": manifest("Secret", "a", "stringData: {key: x}"),
+    }
+    change = Change(tmp_path, old, edits)
+    assert len(change.objects()) == 4
+    assert change.new_values() == {"spec.replicas": 1, "spec.values.b": None, "data.a": "shown", "data.key": None}
+
+
+def test_a_secret_that_merges_into_the_next_object_stays_hidden(tmp_path):
+    merged = manifest("Secret", "a", "data: {key: SElEREVO}") + manifest("ConfigMap", "a")
+    done = Change(tmp_path, chart("web"), {"web/templates/a.yaml": merged}).diff()
+    assert "data.key: (hidden)" in done.stdout and "SElEREVO" not in done.stdout
+
+
+@needs_landlock
+def test_a_remote_chart_is_downloaded_once_and_then_works_offline(tmp_path):
+    publish(tmp_path / "site", WEB_VERSIONS)
+    with serving(tmp_path / "site") as (url, requests):
+        old, new = ({f"{name}.yaml": remote(url, version, name) for name in "ab"} for version in WEB_VERSIONS)
+        change = Change(tmp_path, old, new)
+        assert REMOVED_CLAIM not in change.objects() and change.uncompared() == ["a.yaml", "b.yaml"] and not requests
+        assert change.objects("--allow-network").count(REMOVED_CLAIM) == 2
+        assert sorted(path for path in requests if path.endswith(".tgz")) == ["/web-1.0.0.tgz", "/web-1.1.0.tgz"]
+        requests.clear()
+        assert change.objects().count(REMOVED_CLAIM) == 2 and not requests
+        write(change.root, {"a.yaml": remote(url, "9.0.0"), "b.yaml": remote(f"{url}/gone", "1.0.0")})
+        assert found(change, "--allow-network") == ["a.yaml:1 missing-path", "b.yaml:1 not-rendered?"]
+        assert f"{url}/gone" in str(change.report) and ": 404" in str(change.report)
+
+
+@needs_landlock
+def test_a_chart_from_an_oci_registry_is_checked(tmp_path):
+    def store(directory, media_type, content):
+        digest = "sha256:" + hashlib.sha256(content).hexdigest()
+        write(tmp_path / "site/v2/web" / directory, {digest: content})
+        return {"mediaType": media_type, "digest": digest, "size": len(content)}
+
+    config = store("blobs", "application/vnd.cncf.helm.config.v1+json", b'{"name": "web", "version": "1.0.0"}')
+    layer = store("blobs", "application/vnd.cncf.helm.chart.content.v1.tar+gzip", archive(chart("web")))
+    image = store("manifests", "", json.dumps({"schemaVersion": 2, "config": config, "layers": [layer]}).encode())
+    with serving(tmp_path / "site") as (url, _):
+        spec = {"url": url.replace("http", "oci") + "/web", "insecure": True, "ref": {"digest": image["digest"]}}
+        release = custom("HelmRelease", "web", chartRef={"kind": "OCIRepository", "name": "a"}, values={"port": 80000})
+        repository = Repository(tmp_path, {"source.yaml": custom("OCIRepository", "a", **spec), "web.yaml": release})
+        assert found(repository, "--allow-network") == ["web.yaml:1 invalid-value"]
+
+
+@needs_landlock
+def test_a_dependency_has_the_version_of_its_lock(tmp_path):
+    publish(tmp_path / "site", WEB_VERSIONS)
+    with serving(tmp_path / "site") as (url, _):
+        dependency = f"dependencies: [{{name: web, repository: '{url}', version: %s}}]"
+        old = {
+            "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n" + dependency % "^1.0.0",
+            "shop/Chart.lock": dependency % "1.0.0",
+            "shop/charts/web-1.0.0.tgz": archive(WEB_VERSIONS["1.0.0"]),
+        }
+        change = Change(tmp_path, old, {"shop/Chart.lock": dependency % "1.1.0"})
+        assert change.objects() == [] and "shop/Chart.yaml" in change.uncompared()
+        assert change.objects("--allow-network") == [REMOVED_CLAIM]
+    (change.root / "shop/charts/web-1.0.0.tgz").unlink()
+    write(change.root, {"shop/Chart.lock": dependency % "2.0.0"})
+    assert found(change) == ["shop/Chart.yaml:4 build-failed"]
+
+
+def test_a_changed_value_is_rendered_twice_and_the_checkout_is_locked(tmp_path):
+    applications = {f"apps/{name}.yaml": custom("Application", name, source={"repoURL": URL, "path": name}) for name in "ab"}
+    change = Change(tmp_path, {**chart("a"), **chart("b"), **applications}, {})
+    (change.root / ".git/HEAD").unlink()
+    for words in (["init", "-q"], ["add", "."], ["-c", "user.name=a", "-c", "user.email=a@b.test", "commit", "-qma"]):
+        subprocess.run(["git", *words], cwd=change.root, check=True, env={"PATH": os.environ["PATH"]})
+    write(change.root, {"a/values.yaml": "port: 81"})
+    probe = f"flock -n $TMPDIR/martlet-diff-* echo free >>{tmp_path}/calls || echo $? >>{tmp_path}/calls"
+    write(tmp_path, {"bin/helm": f'#!/bin/sh\n{probe}\nexec {RENDERERS}/helm "$@"'})
+    (tmp_path / "bin/helm").chmod(0o755)
+    path = f"{tmp_path}/bin:{os.environ['PATH']}"
+    done = change.run("--base", "HEAD", "--allow-plugins", program="martlet", command="diff", path=path)
+    assert "port=81" in done.stdout and (tmp_path / "calls").read_text().split() == ["1", "1"]

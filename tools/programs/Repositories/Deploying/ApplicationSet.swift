@@ -1,0 +1,91 @@
+import Manifests
+import Wire
+
+/// The Applications that the list generators of an ApplicationSet create.
+struct ApplicationSet {
+    private(set) var applications: [Manifest] = []
+    /// Why there may be others.
+    private(set) var gaps: Set<String> = []
+    private let spec: ValueMap
+
+    static let qualifiedKind = "ApplicationSet.argoproj.io"
+    private static let textBytesMax: Int = 2 << 20
+
+    init?(_ manifest: Manifest) {
+        guard manifest.identity.qualifiedKind == Self.qualifiedKind, let content = manifest.content else { return nil }
+        spec = content.map("spec")
+        guard spec["templatePatch"] == nil else {
+            gaps = ["spec.templatePatch is not supported"]
+            return
+        }
+        for (index, generator) in spec.maps("generators").enumerated() {
+            let others: [String] =
+                generator.entries.map(\.key).filter { $0 != "list" }
+                + generator.map("list").keys(otherThan: "elements").map { "list.\($0)" }
+            gaps.formUnion(others.map { "spec.generators[\(index)].\($0) is not supported" })
+            for element in generator.maps("list", "elements") where others.isEmpty { add(element, of: manifest) }
+        }
+    }
+
+    /// The directories of the repository below which the Applications can have their sources.
+    var directories: [String] {
+        func fixedPart(_ path: String) -> String {
+            path.split(separator: "/").map(String.init).prefix { !Placeholder.isIn($0) }.joined(separator: "/")
+        }
+        let template: ValueMap = spec.map("template", "spec")
+        let searched: [String] = spec.maps("generators").flatMap { $0.maps("git", "directories") }.map {
+            fixedPart($0.text("path"))
+        }
+        let paths: [String] = (template.maps("sources") + [template.map("source")]).compactMap { $0["path"]?.asString }
+        return paths.map(fixedPart).flatMap { $0.isEmpty && !searched.isEmpty ? searched : [$0] }
+    }
+
+    private mutating func add(_ element: ValueMap, of manifest: Manifest) {
+        var object: ValueMap? = filled(value: .map(spec.map("template")), element)?.asMap
+        object?["apiVersion"] = .string(manifest.identity.apiVersion)
+        object?["kind"] = .string("Application")
+        guard let object,
+            let application = ManifestReader.read(Value.map(object).json, file: manifest.origin.file).first?.manifest
+        else {
+            gaps.insert("its template needs more than the parameters of its list")
+            return
+        }
+        applications.append(application)
+    }
+
+    private func filled(value: Value, _ element: ValueMap) -> Value? {
+        switch value {
+        case .string(let text): return filled(text: text, element).map(Value.string)
+        case .list(let list):
+            let items: [Value] = list.compactMap { filled(value: $0, element) }
+            return items.count == list.count ? .list(items) : nil
+        case .map(let map):
+            var result = ValueMap()
+            for entry in map.entries {
+                guard let key = filled(text: entry.key, element), let member = filled(value: entry.value, element)
+                else { return nil }
+                result[key] = member
+            }
+            return .map(result)
+        default: return value
+        }
+    }
+
+    private func filled(text: String, _ element: ValueMap) -> String? {
+        let isGo: Bool = spec["goTemplate"] == .bool(true)
+        var result = ""
+        var rest: Substring = text[...]
+        while let start = rest.firstRange(of: "{{"), let end = rest[start.upperBound...].firstRange(of: "}}") {
+            let name = String(rest[start.upperBound..<end.lowerBound].trimmed)
+            var nested: Value? = name.hasPrefix(".") == isGo ? .map(element) : nil
+            for key in name.split(separator: ".") { nested = nested?.asMap?[String(key)] }
+            let known: String? = (isGo ? nested : element[name] ?? nested)?.scalarText
+            guard known != nil || !isGo, result.utf8.count < Self.textBytesMax else { return nil }
+            result += rest[..<start.lowerBound]
+            // Without Go templates, Argo CD leaves an unknown parameter as it is.
+            result += known ?? String(rest[start.lowerBound..<end.upperBound])
+            rest = rest[end.upperBound...]
+        }
+        return result + rest
+    }
+}

@@ -1,0 +1,73 @@
+import Manifests
+import Wire
+
+extension DeployedSource {
+    mutating func readFluxKustomization() {
+        guard let reference = spec["sourceRef"]?.asMap else { return source = nil }
+        let policy: String = spec["deletionPolicy"]?.asString ?? "MirrorPrune"
+        deployment.orphans = policy == "Orphan" || policy == "MirrorPrune" && spec["prune"] == .bool(false)
+        let origin: Deployments.Source? =
+            reference.text("kind") == "GitRepository" ? .flux(reference.text("name")) : nil
+        guard enter(spec.text("path"), of: origin, at: "spec.path") else { return }
+        let copied = "namePrefix nameSuffix patches images components"
+        leaveOutKeys(
+            of: spec, at: "spec",
+            otherThan: copied + " sourceRef path targetNamespace commonMetadata postBuild force prune deletionPolicy "
+                + "ignoreMissingComponents interval retryInterval timeout wait dependsOn healthChecks healthCheckExprs "
+                + "suspend serviceAccountName kubeConfig decryption validation")
+        deployment.recreates = spec["force"] == .bool(true)
+        deployment.metadata = spec.map("commonMetadata")
+        if let postBuild = spec["postBuild"]?.asMap { readVariables(postBuild) }
+        var overlay: ValueMap = spec.keeping(copied)
+        overlay["namespace"] = spec["targetNamespace"]
+        let top: Kustomization? = Kustomization(in: directory, permissions)
+        if top == nil {
+            let ignored: [Exclusion] = directory.parent.lineage.compactMap(sourceIgnore)
+            let resources: [Path] = resources(in: directory, ignoring: ignored)
+            if overlay.isEmpty, resources.allSatisfy(\.isFile) {
+                files = resources
+                return source = .files
+            }
+            overlay["resources"] = .list(resources.map { .string("./" + $0.relative(to: directory)) })
+        }
+        build(
+            top ?? Kustomization(generatedIn: directory, permissions), with: overlay,
+            ignoresMissingComponents: spec["ignoreMissingComponents"] == .bool(true))
+    }
+
+    /// Flux takes all manifests below a directory, and a subdirectory with a kustomization as a whole.
+    private func resources(in directory: Path, ignoring outer: [Exclusion]) -> [Path] {
+        let ignored: [Exclusion] = outer + [directory].compactMap(sourceIgnore)
+        return visibleEntries(of: directory).flatMap { path -> [Path] in
+            let top: Path? = Kustomization.fileNames.map(path.appending).first(where: \.isFile)
+            guard path.isFile || top != nil else {
+                return path.appending(Chart.fileName).isFile ? [] : resources(in: path, ignoring: ignored)
+            }
+            let isIgnored: Bool = ignored.contains { $0.matches(top ?? path, object: nil, rule: nil) }
+            return !isIgnored && (top != nil || path.isYAML && path.mentions("apiVersion")) ? [path] : []
+        }
+    }
+
+    private func sourceIgnore(in directory: Path) -> Exclusion? {
+        Exclusion(patternsIn: directory.appending(".sourceignore"), permissions)
+    }
+
+    private mutating func readVariables(_ postBuild: ValueMap) {
+        leaveOutKeys(of: postBuild, at: "spec.postBuild", otherThan: "substitute substituteFrom")
+        var variables = FluxVariables()
+        for reference in postBuild.maps("substituteFrom") {
+            guard let found = object(reference), let content = found.content else {
+                variables.areComplete = false
+                continue
+            }
+            let isWithheld: Bool = found.isEncrypted || found.identity.kind == "Secret"
+            for entry in content.map("data").entries + content.map("stringData").entries {
+                variables.values[entry.key] = isWithheld ? nil : entry.value.scalarText
+                if isWithheld { variables.withheld.insert(entry.key) }
+            }
+        }
+        for entry in postBuild.map("substitute").entries { variables.values[entry.key] = entry.value.scalarText }
+        variables.values.merge(context.options.settings.variables) { deployed, _ in deployed }
+        deployment.variables = variables
+    }
+}

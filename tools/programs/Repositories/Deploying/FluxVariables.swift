@@ -1,0 +1,91 @@
+import Manifests
+import Wire
+
+/// The `postBuild` variables of a Flux Kustomization.
+struct FluxVariables: Sendable {
+    var values: [String: String] = [:]
+    /// The variables of Secrets and encrypted ConfigMaps, which are never substituted.
+    var withheld: Set<String> = []
+    /// False if the cluster may have further variables.
+    var areComplete = true
+
+    private static let switchKey = "kustomize.toolkit.fluxcd.io/substitute"
+    /// The variables of a longer text stay unknown.
+    private static let textBytesMax: Int = 2 << 20
+
+    func substituted(in object: ValueMap, unknown: inout Set<String>) -> ValueMap {
+        let isDisabled: Bool = ["labels", "annotations"].contains {
+            object.text("metadata", $0, Self.switchKey) == "disabled"
+        }
+        guard !isDisabled, !values.isEmpty || !withheld.isEmpty || !areComplete else { return object }
+        return substituted(value: .map(object), &unknown).asMap ?? object
+    }
+
+    private func substituted(value: Value, _ unknown: inout Set<String>) -> Value {
+        switch value {
+        case .list(let list): return .list(list.map { substituted(value: $0, &unknown) })
+        case .map(let map):
+            var result = ValueMap()
+            for entry in map.entries {
+                let key: String = substituted(text: entry.key, &unknown)
+                result[key] = substituted(value: entry.value, &unknown)
+            }
+            return .map(result)
+        case .string(let written):
+            let text: String = substituted(text: written, &unknown)
+            // Flux substitutes in YAML that quotes only what needs it, so the result can be of another type.
+            guard text != written, written.first.map({ $0 == "$" || $0.isNumber }) == true,
+                !["\n", ": ", " #"].contains(where: { written.contains($0) })
+            else { return .string(text) }
+            return (try? ConfigurationFile(whole: Array("value: \(text)".utf8)))?.maps.first?["value"] ?? .string(text)
+        default: return value
+        }
+    }
+
+    private func substituted(text: String, _ unknown: inout Set<String>) -> String {
+        var result = ""
+        var rest: Substring = text[...]
+        while let start = rest.firstIndex(of: "$") {
+            result += rest[..<start]
+            rest = rest[start...]
+            guard rest.hasPrefix("${") else {
+                result += "$"
+                rest = rest.dropFirst(rest.hasPrefix("$$") ? 2 : 1)
+                continue
+            }
+            var depth = 0
+            let expression: Substring = rest.dropFirst(2).prefix { character in
+                if character == "{" { depth += 1 } else if character == "}" { depth -= 1 }
+                return depth >= 0
+            }
+            guard depth < 0 else { break }
+            let known: String? = result.utf8.count < Self.textBytesMax ? value(of: expression) : nil
+            if known == nil { unknown.insert(String(Self.name(in: expression))) }
+            result += known ?? "${\(expression)}"
+            rest = rest[expression.endIndex...].dropFirst()
+        }
+        return result + rest
+    }
+
+    /// Knows `NAME`, and `NAME:=default` with a text or another plain variable as the default.
+    private func value(of expression: Substring) -> String? {
+        let name: Substring = Self.name(in: expression)
+        guard let value = value(named: String(name)) else { return nil }
+        let operation: Substring = expression[name.endIndex...]
+        if operation.isEmpty { return value }
+        guard let sign = [":=", ":-", "="].first(where: { operation.hasPrefix($0) }) else { return nil }
+        guard value.isEmpty else { return value }
+        let standard: Substring = operation.dropFirst(sign.count)
+        guard standard.contains("${") else { return String(standard) }
+        let inner = String(Self.name(in: standard.dropFirst(2)))
+        return String(standard) == "${\(inner)}" ? self.value(named: inner) : nil
+    }
+
+    private func value(named name: String) -> String? {
+        values[name]?.replacing("\n", with: "") ?? (areComplete && !withheld.contains(name) ? "" : nil)
+    }
+
+    private static func name(in expression: Substring) -> Substring {
+        expression.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+    }
+}

@@ -1,0 +1,97 @@
+import Encodings
+import Manifests
+import OfflineValidation
+import Wire
+
+/// Removes the values of Secrets from a report, wherever a template or a patch has copied them.
+struct SecretMask {
+    /// By their first bytes.
+    private var values: [ArraySlice<UInt8>: Set<[UInt8]>] = [:]
+
+    /// Shorter values, such as `true` or `admin`, occur everywhere by chance.
+    private static let bytesMin = 6
+
+    init(_ manifests: [Manifest]) {
+        for secret in manifests.filter({ $0.identity.kind.lowercased() == "secret" }).compactMap(\.content) {
+            for entry in secret.map("stringData").entries { add(Array((entry.value.scalarText ?? "").utf8)) }
+            for text in secret.map("data").entries.compactMap(\.value.scalarText) {
+                add(Base64.decode(text.filter { !$0.isWhitespace }) ?? Array(text.utf8))
+            }
+        }
+    }
+
+    private mutating func add(_ value: [UInt8]) {
+        guard value.count >= Self.bytesMin else { return }
+        // A copy of several lines can have another indentation.
+        let lines: [String] = value.textLines.map { String($0.trimmed) }.filter { $0.utf8.count >= Self.bytesMin }
+        var forms: [[UInt8]] = [Array(Base64.encode(value).utf8)]
+        for line in lines {
+            forms.append(Array(line.utf8))
+            forms.append(Array(Value.string(line).json.dropFirst().dropLast()))
+            forms.append(Array(PercentEncoding.encode(line).utf8))
+        }
+        for form in forms { values[form.prefix(Self.bytesMin), default: []].insert(form) }
+    }
+
+    func masked(_ report: DiffReport) -> DiffReport {
+        guard !values.isEmpty else { return report }
+        let units: [UnitChange] = report.units.map {
+            UnitChange(
+                title: masked(text: $0.title), previousTitles: $0.previousTitles.map(masked(text:)),
+                objects: $0.objects.map(masked(object:)))
+        }
+        var omissions: [Omission] = report.omissions
+        for (index, omission) in report.omissions.enumerated() {
+            omissions[index].unit = masked(text: omission.unit)
+            omissions[index].reason = masked(text: omission.reason)
+        }
+        return DiffReport(units: units, omissions: omissions)
+    }
+
+    private func masked(object: ObjectChange) -> ObjectChange {
+        var identity: ObjectIdentity = object.identity
+        identity.name = masked(text: identity.name)
+        identity.namespace = masked(text: identity.namespace)
+        let fields: [FieldChange] = object.fields.map { given in
+            var field: FieldChange = given
+            field.path = masked(text: given.path)
+            field.old = given.old.map(masked(value:))
+            field.new = given.new.map(masked(value:))
+            return field.old == field.new ? field.hidden : field
+        }
+        return ObjectChange(
+            kind: object.kind, identity: identity, file: object.file, fields: fields,
+            randomFields: object.randomFields.map(masked(text:)),
+            marks: object.marks.map { ObjectChange.Mark(kind: $0.kind, message: masked(text: $0.message)) })
+    }
+
+    private func masked(value: Value) -> Value {
+        switch value {
+        case .list(let list): return .list(list.map(masked(value:)))
+        case .map(let map):
+            var result = ValueMap()
+            for entry in map.entries { result[masked(text: entry.key)] = masked(value: entry.value) }
+            return .map(result)
+        default:
+            guard let text = value.scalarText, case let result = masked(text: text), result != text else {
+                return value
+            }
+            return .string(result)
+        }
+    }
+
+    private func masked(text: String) -> String {
+        let bytes = Array(text.utf8)
+        var result: [UInt8] = []
+        var hiddenEnd = 0
+        for index in bytes.indices {
+            let rest: ArraySlice<UInt8> = bytes[index...]
+            for value in values[rest.prefix(Self.bytesMin)] ?? [] where rest.starts(with: value) {
+                if index >= hiddenEnd { result += "(hidden)".utf8 }
+                hiddenEnd = max(hiddenEnd, index + value.count)
+            }
+            if index >= hiddenEnd { result.append(bytes[index]) }
+        }
+        return String(decoding: result, as: UTF8.self)
+    }
+}

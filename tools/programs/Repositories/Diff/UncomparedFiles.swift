@@ -1,0 +1,73 @@
+import Manifests
+import OfflineValidation
+
+/// Names the changed files whose effect a comparison may lack.
+struct UncomparedFiles {
+    let current: Repository
+    let previous: PreviousVersions
+    let options: RepositoryCheck.Options
+
+    /// - Parameter named: The paths on the command line.
+    func omissions(among changed: [Path], named: [Path], besides report: DiffReport) -> [Omission] {
+        let trees: Trees = previous.trees
+        let files: Set<Path> = Set(
+            changed.flatMap { newFiles(at: $0) + trees.previous($0).allFiles.map { trees.current($0) } })
+        let new = ChangedFiles(in: current)
+        let old = ChangedFiles(in: previous.repository)
+        let reported = Set(report.omissions.map(\.file))
+        return files.sorted { $0.description < $1.description }.compactMap { file in
+            guard named.contains(where: { $0.contains(file) }), !options.settings.excludes(file),
+                !reported.contains(current.names[file])
+            else { return nil }
+            let uses: [ChangedFiles.Use] = [(new, file), (old, trees.previous(file))].filter { $0.1.exists }.map {
+                $0.0.use(of: $0.1.resolved)
+            }
+            guard let reason = uses.contains(.accounted) ? doubt(about: file) : reason(uses.first, file) else {
+                return nil
+            }
+            return Omission(
+                version: file.exists ? .current : .previous, unit: current.names[file.parent],
+                file: current.names[file],
+                line: 1, reason: reason, isWhole: false)
+        }
+    }
+
+    private func reason(_ use: ChangedFiles.Use?, _ file: Path) -> String? {
+        if case .withoutObject(let reason, let remedy)? = use { return reason + (remedy.map { " (\($0))" } ?? "") }
+        guard ChangedFiles.mayBeInput(file) else { return nil }
+        return
+            "the changed file leads to no object (if nothing deploys it, exclude it in \(RepositorySettings.fileName))"
+    }
+
+    /// A chart can have branches that no rendering has taken.
+    private func doubt(about file: Path) -> String? {
+        func readsCluster(_ template: Path) -> Bool { template.mentions(".Capabilities.APIVersions", "lookup \"") }
+        guard ChangedFiles.mayBeInput(file), options.permissions.permitsReading(file) else { return nil }
+        let includers: Set<Path> = current.graph.includers(of: [file])
+        let users: [Unit] = current.units.filter {
+            $0.chart != nil && $0.isRendered && (includers.contains($0.file) || $0.inputs.contains(file))
+        }
+        guard !users.isEmpty else { return nil }
+        let hasEffect: Bool = users.contains {
+            $0.manifests.map(\.bytes) != previous.unit($0.id)?.manifests.map(\.bytes)
+        }
+        if readsCluster(file)
+            || !hasEffect && users.contains(where: { $0.chart?.templates.contains(where: readsCluster) == true })
+        {
+            return "its effect may depend on the APIs or the objects of the cluster"
+        }
+        guard !hasEffect, users.contains(where: \.isFallback) else { return nil }
+        return "it has no effect with the chart's defaults, and no deployment of the chart is known"
+    }
+
+    /// What git ignores is no part of a change, unless the earlier version has it.
+    private func newFiles(at path: Path) -> [Path] {
+        let isDirectory: Bool = path.isDirectory && !path.isLink
+        let isIgnored: Bool = path.parent.lineage.contains { directory in
+            Exclusion(patternsIn: directory.appending(".gitignore"), options.permissions)?
+                .covers(path, isDirectory: isDirectory) == true
+        }
+        if isIgnored || path.name == ".git" || path == previous.trees.previous { return [] }
+        return isDirectory ? path.entries.flatMap(newFiles) : [path]
+    }
+}

@@ -1,0 +1,67 @@
+import Manifests
+import OfflineValidation
+import Wire
+
+extension Renderer {
+    /// Reads the manifests of a deployed directory.
+    func readFiles(into unit: inout Unit) throws {
+        var reader = ObjectFiles()
+        var entries: [ManifestReader.Entry] = []
+        for file in unit.files {
+            if Path(resolving: file.path).isEncrypted {
+                unit.notes.append(
+                    .notRendered(file: file.name, "the file is encrypted", remedy: "run `git-crypt unlock`"))
+            } else {
+                try reader.read(file) { entries.append($0) }
+            }
+        }
+        unit.entries = entries.filter { !OtherTools.owns(entry: $0) }
+    }
+
+    /// Does what the controller does with the output of Helm or kustomize.
+    func complete(_ unit: inout Unit, as deployment: Deployment, on stage: Stage) async throws {
+        for overlay in deployment.postRenderers where !unit.manifests.isEmpty {
+            do { try await patch(&unit, with: overlay, on: stage) } catch let message as ToolMessage {
+                if let withheld = withheld(message) { throw withheld }
+                guard unit.notes.isEmpty else {
+                    throw Withheld(message, remedy: "it may need the parts that are left out")
+                }
+                throw Broken(findings: [.error(.buildFailed, file: names[deployment.file], line: 1, message.summary)])
+            }
+        }
+        var unknown: Set<String> = []
+        unit.entries = unit.entries.map { $0.map { deployment.completed($0, unknown: &unknown) } }
+        unit.unknownVariables = unknown
+        guard !unknown.isEmpty else { return }
+        var note = Verdict.notRendered(
+            file: names[deployment.file],
+            "\(deployment.title) has variables without a known value: \(unknown.sorted().joined(separator: ", "))",
+            remedy: "set them under variables in \(RepositorySettings.fileName)")
+        note.unit = unit.title(names)
+        unit.notes.append(note)
+    }
+
+    private func patch(_ unit: inout Unit, with overlay: ValueMap, on stage: Stage) async throws {
+        let manifests: [Manifest] = unit.manifests
+        var stage: Stage = stage
+        let directory: Path = stage.root.appending("post-renderer")
+        var content: ValueMap = overlay
+        content["resources"] = .list(manifests.indices.map { .string("\($0).json") })
+        stage.add(content, at: directory.appending(Kustomization.fileNames[0]))
+        for (index, manifest) in manifests.enumerated() {
+            stage.add(manifest.bytes, at: directory.appending("\(index).json"))
+        }
+        try stage.write()
+        let output: [UInt8] = try await run(try kustomize() + [directory.description], on: stage)
+        let patched: [ManifestReader.Entry] = ManifestReader.read(output, file: names[unit.file]).map { entry in
+            entry.map { rendered in
+                var manifest: Manifest = rendered
+                if let source = manifests.first(where: { $0.identity == rendered.identity }) {
+                    manifest.origin = source.origin
+                }
+                return manifest
+            }
+        }
+        unit.entries = unit.entries.filter { $0.manifest == nil } + patched
+    }
+}
