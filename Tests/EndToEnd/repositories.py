@@ -123,7 +123,7 @@ def serving(directory):
             return "application/vnd.oci.image.manifest.v1+json" if "/manifests/" in path else super().guess_type(path)
 
         def do_GET(self):
-            requests.append(self.path)
+            requests.append(self.path + " with credentials" * ("Authorization" in self.headers))
             if self.path.startswith("/moved/"):
                 self.send_response(302)
                 self.send_header("Location", self.path.removeprefix("/moved"))

@@ -45,6 +45,18 @@ def test_changed_files_that_lead_to_no_object_are_named(tmp_path):
     assert change.uncompared() == sorted([*named, "gone.yaml", "web/templates/a.yaml"])
 
 
+def test_the_changed_file_of_a_broken_kustomization_is_named(tmp_path):
+    old = {"kustomization.yaml": "resources: [web.yaml, gone.yaml]", "web.yaml": service()}
+    change = Change(tmp_path, old, {"web.yaml": service(port=81)})
+    assert change.objects(status=65) == [] and change.uncompared() == ["kustomization.yaml", "web.yaml"]
+
+
+def test_a_manifest_that_leaves_a_deployed_directory_is_not_missed(tmp_path):
+    old = {**{f"cluster/{name}.yaml": flux(name, name) for name in "ab"}, "a/claim.yaml": CLAIM, "b/claim.yaml": CLAIM}
+    change = Change(tmp_path, old, {"a/claim.yaml": CLAIM.replace("apiVersion", "apiVersin"), ".sourceignore": "b/"})
+    assert change.objects(status=65) == [REMOVED_CLAIM] and "a/claim.yaml" in change.uncompared()
+
+
 @pytest.mark.parametrize("prune", [True, False])
 def test_a_removed_deployment_shows_what_it_prunes(tmp_path, prune):
     old = {"cluster/apps.yaml": flux("apps", "apps", prune=prune), "apps/db.yaml": flux("db", "db"), "db/a.yaml": CLAIM}
@@ -93,6 +105,14 @@ def test_validate_counts_what_it_does_not_render_as_deployed(tmp_path):
     assert "not rendered as deployed: 5 of 6 deployments" in repository.run(".").stderr
 
 
+def test_a_named_directory_keeps_its_deployments_if_its_deployer_is_broken(tmp_path):
+    files = {
+        "cluster/apps.yaml": flux("apps", "apps", patches=[{"patch": service("absent")}]),
+        "apps/web/web.yaml": remote("https://example.invalid", "1.0.0"),
+    }
+    assert "apps/web/web.yaml:1 not-rendered?" in Repository(tmp_path, files).findings("apps/web")
+
+
 def test_new_objects_nulls_and_replicas_are_shown(tmp_path):
     old = {"web.yaml": deployment(), "release.yaml": custom("HelmRelease", "a", values={"a": 1})}
     edits = {
@@ -118,9 +138,11 @@ def test_a_remote_chart_is_downloaded_once_and_then_works_offline(tmp_path):
     with serving(tmp_path / "site") as (url, requests):
         old, new = ({f"{name}.yaml": remote(url, version, name) for name in "ab"} for version in WEB_VERSIONS)
         change = Change(tmp_path, old, new)
+        account = {"name": "site", "url": url, "username": "user", "password": "password"}
+        write(tmp_path, {".config/helm/repositories.yaml": json.dumps({"repositories": [account]})})
         assert REMOVED_CLAIM not in change.objects() and change.uncompared() == ["a.yaml", "b.yaml"] and not requests
         assert change.objects("--allow-network").count(REMOVED_CLAIM) == 2
-        assert sorted(path for path in requests if path.endswith(".tgz")) == ["/web-1.0.0.tgz", "/web-1.1.0.tgz"]
+        assert sorted(path for path in requests if path != "/index.yaml") == ["/web-1.0.0.tgz", "/web-1.1.0.tgz"]
         requests.clear()
         assert change.objects().count(REMOVED_CLAIM) == 2 and not requests
         write(change.root, {"a.yaml": remote(url, "9.0.0"), "b.yaml": remote(f"{url}/gone", "1.0.0")})
@@ -164,7 +186,9 @@ def test_a_dependency_has_the_version_of_its_lock(tmp_path):
 
 
 def test_a_changed_value_is_rendered_twice_and_the_checkout_is_locked(tmp_path):
-    applications = {f"apps/{name}.yaml": custom("Application", name, source={"repoURL": URL, "path": name}) for name in "ab"}
+    applications = {
+        f"apps/{name}.yaml": custom("Application", name, source={"repoURL": URL, "path": name}) for name in "ab"
+    }
     change = Change(tmp_path, {**chart("a"), **chart("b"), **applications}, {})
     (change.root / ".git/HEAD").unlink()
     for words in (["init", "-q"], ["add", "."], ["-c", "user.name=a", "-c", "user.email=a@b.test", "commit", "-qma"]):

@@ -25,7 +25,10 @@ def config_map(name, **data):
 
 
 def patch(key, value):
-    return {"target": {"kind": "ConfigMap"}, "patch": json.dumps([{"op": "add", "path": f"/data/{key}", "value": value}])}
+    return {
+        "target": {"kind": "ConfigMap"},
+        "patch": json.dumps([{"op": "add", "path": f"/data/{key}", "value": value}]),
+    }
 
 
 def web_chart(directory, text, default):
@@ -99,7 +102,9 @@ def helm_release(words, chance, url):
 def argo_kustomization(words, chance, url):
     options = {"images": [f"web:{words['image']}"], "nameSuffix": "-b", "commonAnnotations": {"a": words["note"]}}
     files = {
-        "cluster/base.yaml": custom("Application", "base", source={"repoURL": URL, "path": "base", "kustomize": options}),
+        "cluster/base.yaml": custom(
+            "Application", "base", source={"repoURL": URL, "path": "base", "kustomize": options}
+        ),
         "base/kustomization.yaml": "resources: [web.yaml]\nconfigMapGenerator: [{name: generated, envs: [settings]}]",
         "base/settings": f"A={words['setting']}",
         "base/web.yaml": deployment(f"{{name: web, image: web}}, {{name: log, image: 'log:{words['log']}'}}"),
@@ -120,7 +125,9 @@ def application_set(words, chance, url):
         **web_chart("store", words["template"], words["default"]),
         "store/.argocd-source-live.yaml": json.dumps(override),
         "environments/live.yaml": f"a: {words['value']}\npassword: PLANTED{words['password']}",
-        "cluster/set.yaml": custom("ApplicationSet", "set", goTemplate=is_go, generators=[generator], template=template),
+        "cluster/set.yaml": custom(
+            "ApplicationSet", "set", goTemplate=is_go, generators=[generator], template=template
+        ),
     }
     flags = ["--values=environments/live.yaml", f"--set=b={words['override']}"]
     return files, lambda root: run(root, "helm", "template", "live", "./store", *flags)

@@ -179,7 +179,7 @@ package struct RepositoryCheck {
         let reported = Set(results.reportedFiles.map { Path(resolving: $0) })
         for file in changed where !file.isDirectory && !reported.contains(file) {
             switch options.settings.excludes(file) ? .unused : files.use(of: file) {
-            case .accounted: break
+            case .reachesObject, .inFailedUnit: break
             case .unused: results.unrelatedFiles.append(repository.names[file])
             case .withoutObject(let reason, let remedy):
                 let message = "leads to no checked object: \(reason)"

@@ -52,6 +52,9 @@ enum FieldShape {
         }
     }
 
+    /// Whether the schema of a custom kind has the field, and does not let it be null.
+    var dropsNull: Bool { if case .custom(let node, _) = self { !node.isNullable } else { false } }
+
     var isSet: Bool {
         switch self {
         case .list(let field): field.listType == .set

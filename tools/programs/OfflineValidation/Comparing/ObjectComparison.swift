@@ -58,8 +58,9 @@ struct ObjectComparison {
     }
 
     private mutating func compare(_ before: Value?, _ after: Value?, at place: Place) {
-        let old: Value? = before == .null && !place.keepsNull ? nil : before
-        let new: Value? = after == .null && !place.keepsNull ? nil : after
+        let dropsNull: Bool = !place.keepsNull || place.shape.dropsNull
+        let old: Value? = before == .null && dropsNull ? nil : before
+        let new: Value? = after == .null && dropsNull ? nil : after
         guard old != new else { return }
         switch (old, new) {
         case (.map(let old)?, .map(let new)?): compare(old, new, at: place)

@@ -1,11 +1,11 @@
 import Manifests
-import OfflineValidation
 
 /// Says whether a changed file leads to an object, for `validate --changed` and for `diff`.
 struct ChangedFiles {
     enum Use: Equatable {
-        /// It leads to an object, or a finding says why it does not.
-        case accounted
+        case reachesObject
+        /// Its unit is not rendered. `validate` reports an error, or checks the file as it is written.
+        case inFailedUnit
         /// No unit reads it.
         case unused
         case withoutObject(reason: String, remedy: String? = nil)
@@ -14,6 +14,7 @@ struct ChangedFiles {
     private let repository: Repository
     private let units: [(unit: Unit, inputs: Set<Path>)]
     private let sources: Set<Path>
+    private let unrenderedSources: Set<Path>
 
     private static let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
     private static let inputExtensions: Set<String> = [
@@ -28,7 +29,11 @@ struct ChangedFiles {
         self.repository = repository
         let selected: [Unit] = repository.units.filter(\.isSelected)
         units = selected.filter { $0.needsRendering && !$0.isUnavailable }.map { ($0, Set($0.inputs)) }
-        sources = Set(Set(selected.flatMap { $0.entries.map(\.file) }).map { Path(resolving: $0) })
+        func files(of units: [Unit]) -> Set<Path> {
+            Set(Set(units.flatMap { $0.entries.map(\.file) }).map { Path(resolving: $0) })
+        }
+        sources = files(of: selected.filter(\.isAsApplied))
+        unrenderedSources = files(of: selected.filter { !$0.isAsApplied })
     }
 
     /// Whether the name is that of a manifest, a values file, a template or a lock, also of another generator.
@@ -41,19 +46,20 @@ struct ChangedFiles {
     }
 
     func use(of file: Path) -> Use {
-        if sources.contains(file) { return .accounted }
+        if sources.contains(file) { return .reachesObject }
+        if unrenderedSources.contains(file) { return .inFailedUnit }
         let includers: Set<Path> = Chart.leavesUnread(file) ? [] : repository.graph.includers(of: [file])
         let users: [Unit] = units.filter { includers.contains($0.unit.file) || $0.inputs.contains(file) }.map(\.unit)
         guard let first = users.first else {
             let hasValues: Bool = file.exists && ValuesFiles.has(file)
             return hasValues ? .withoutObject(reason: "no release uses these values", remedy: Self.remedy) : .unused
         }
-        if !file.exists || users.contains(where: \.hasErrors) { return .accounted }
+        if !file.exists || users.contains(where: { $0.hasErrors && !$0.isRendered }) { return .inFailedUnit }
         let title: String = first.title(repository.names)
         if !users.contains(where: \.isRendered) { return .withoutObject(reason: "\(title) is not rendered") }
         if Chart.isTemplate(file), users.allSatisfy({ $0.chart != nil }) {
             return .withoutObject(reason: "no release has an object from this template", remedy: Self.remedy)
         }
-        return users.allSatisfy(\.entries.isEmpty) ? .withoutObject(reason: "\(title) has no object") : .accounted
+        return users.allSatisfy(\.entries.isEmpty) ? .withoutObject(reason: "\(title) has no object") : .reachesObject
     }
 }

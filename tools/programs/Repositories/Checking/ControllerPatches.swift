@@ -4,7 +4,7 @@ import Wire
 
 /// The patches that Flux and Argo CD apply after rendering. Repositories use them to set required fields in one place.
 ///
-/// A deployment is rendered with its patches. These count for all other units, since an artifact may be built from them.
+/// A deployment is rendered with its patches. They excuse findings in other units, which an artifact may contain.
 struct ControllerPatches {
     private struct Patch {
         let kind: String

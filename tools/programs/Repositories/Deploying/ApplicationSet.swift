@@ -9,13 +9,19 @@ struct ApplicationSet {
     private let spec: ValueMap
 
     static let qualifiedKind = "ApplicationSet.argoproj.io"
-    private static let textBytesMax: Int = 2 << 20
+    private static let expandedBytesMax: Int = 256 << 20
 
     init?(_ manifest: Manifest) {
         guard manifest.identity.qualifiedKind == Self.qualifiedKind, let content = manifest.content else { return nil }
         spec = content.map("spec")
         guard spec["templatePatch"] == nil else {
             gaps = ["spec.templatePatch is not supported"]
+            return
+        }
+        // No element can add more than its own size for each byte of the template.
+        let elementBytes: Int = spec["generators"]?.json.count ?? 1
+        guard Value.map(spec.map("template")).json.count <= Self.expandedBytesMax / elementBytes else {
+            gaps = ["it is too large to expand"]
             return
         }
         for (index, generator) in spec.maps("generators").enumerated() {
@@ -80,7 +86,7 @@ struct ApplicationSet {
             var nested: Value? = name.hasPrefix(".") == isGo ? .map(element) : nil
             for key in name.split(separator: ".") { nested = nested?.asMap?[String(key)] }
             let known: String? = (isGo ? nested : element[name] ?? nested)?.scalarText
-            guard known != nil || !isGo, result.utf8.count < Self.textBytesMax else { return nil }
+            guard known != nil || !isGo else { return nil }
             result += rest[..<start.lowerBound]
             // Without Go templates, Argo CD leaves an unknown parameter as it is.
             result += known ?? String(rest[start.lowerBound..<end.upperBound])

@@ -44,18 +44,19 @@ extension DeployedSource {
     /// Without a choice in the source, Argo CD prefers a kustomization to a chart.
     private mutating func readDirectory(_ given: ValueMap, at field: String) {
         let tool: String? = ["plugin", "helm", "kustomize", "directory"].first { given[$0]?.asMap != nil }
-        let isOpen: Bool = tool.map { given.map($0).entries.allSatisfy { $0.value == .bool(false) } } ?? true
+        let isDetected: Bool =
+            tool.map { given.map($0).entries.allSatisfy { $0.value.isUnset || $0.value == .bool(false) } } ?? true
         let hasChart: Bool = directory.appending(Chart.fileName).isFile
         if tool == "plugin" {
             deployment.inputs.append(directory)
             leaveOut("it needs a plugin", at: "\(field).plugin")
-        } else if isOpen || tool == "kustomize", let top = Kustomization(in: directory, permissions) {
+        } else if isDetected || tool == "kustomize", let top = Kustomization(in: directory, permissions) {
             readKustomize(given.map("kustomize"), of: top, at: "\(field).kustomize")
-        } else if isOpen ? hasChart : tool == "helm" {
+        } else if isDetected ? hasChart : tool == "helm" {
             guard let chart = localChart(at: "\(field).path") else { return }
             readHelm(given.map("helm"), at: "\(field).helm", isRemote: false)
             source = .chart(chart, release)
-        } else if !isOpen, tool == "kustomize" {
+        } else if !isDetected, tool == "kustomize" {
             leaveOut("its directory has no kustomization", at: "\(field).kustomize")
         } else {
             readFiles(given.map("directory"), at: "\(field).directory")

@@ -26,6 +26,7 @@ extension DeployedSource {
             let resources: [Path] = resources(in: directory, ignoring: ignored)
             if overlay.isEmpty, resources.allSatisfy(\.isFile) {
                 files = resources
+                deployment.definition += resources.map { [directory] in .string($0.relative(to: directory)) }
                 return source = .files
             }
             overlay["resources"] = .list(resources.map { .string("./" + $0.relative(to: directory)) })
@@ -44,7 +45,7 @@ extension DeployedSource {
                 return path.appending(Chart.fileName).isFile ? [] : resources(in: path, ignoring: ignored)
             }
             let isIgnored: Bool = ignored.contains { $0.matches(top ?? path, object: nil, rule: nil) }
-            return !isIgnored && (top != nil || path.isYAML && path.mentions("apiVersion")) ? [path] : []
+            return !isIgnored && (top != nil || path.isYAML && path.mentions("apiVersion", "\nmetadata:")) ? [path] : []
         }
     }
 

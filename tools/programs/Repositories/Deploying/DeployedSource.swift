@@ -86,7 +86,7 @@ struct DeployedSource {
     mutating func enter(_ text: String, of origin: Deployments.Source?, at field: String) -> Bool {
         let path: Path = deployments.root.appending("./\(text)")
         if origin.map(deployments.owns) != true {
-            leaveOut("its source is another revision or repository", at: field)
+            leaveOut("its source is " + (origin == nil ? "an artifact" : "another revision or repository"), at: field)
         } else if Placeholder.isIn(text) || !permissions.permitsReading(path) || path.isInEmptySubmodule {
             leaveOut("\(text) is not a path of this checkout", at: field)
         } else if path.isDirectory {

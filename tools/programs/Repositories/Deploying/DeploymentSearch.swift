@@ -23,6 +23,7 @@ struct DeploymentSearch {
     private let graph: IncludeGraph
     private let options: RepositoryCheck.Options
     private var found: Set<Found> = []
+    private var ids: Set<Unit.ID> = []
     /// The units that were given to the renderer, or cannot be.
     private var attempted: Set<Unit.ID> = []
     /// The units whose deployments are all known.
@@ -115,6 +116,7 @@ struct DeploymentSearch {
             guard !next.isEmpty else { return }
             attempted.formUnion(next.map { all[$0].id })
             for (index, unit) in zip(next, try await renderer.rendered(next.map { all[$0] })) { all[index] = unit }
+            if next.contains(where: { all[$0].isOutside && !all[$0].isRendered }) { findReplaced() }
         }
     }
 
@@ -196,7 +198,7 @@ struct DeploymentSearch {
         guard var unit = unit(for: deployed, number: number, in: parent), !options.settings.excludes(unit.file)
         else { return }
         // Objects of one name can be meant for different clusters.
-        while all.contains(where: { $0.id == unit.id }) { unit.variant += "+" }
+        while !ids.insert(unit.id).inserted { unit.variant += "+" }
         learn(unit)
         unit.notes = deployed.findings.sorted { $0.severity == .warning && $1.severity == .error }.map { finding in
             let note = Verdict(file: manifest.origin.file, finding)
@@ -241,7 +243,8 @@ struct DeploymentSearch {
     }
 
     private mutating func findReplaced() {
-        let files = DeployedFiles(all)
+        // A failure outside the named paths is not reported, so it must not hide deployments inside of them.
+        let files = DeployedFiles(all.filter { !$0.isOutside || $0.isRendered || !attempted.contains($0.id) })
         let starts = Set(all.compactMap(\.ancestors.first))
         let roots: [Unit] = all.filter { starts.contains($0.id) }
         var others: Set<Unit.ID> = []

@@ -10,8 +10,13 @@ struct FluxVariables: Sendable {
     var areComplete = true
 
     private static let switchKey = "kustomize.toolkit.fluxcd.io/substitute"
-    /// The variables of a longer text stay unknown.
-    private static let textBytesMax: Int = 2 << 20
+    private static let addedBytesMax: Int = 256 << 20
+
+    /// Whether the objects stay within a limit even if each variable has the longest value.
+    func fit(_ manifests: [Manifest]) -> Bool {
+        let count: Int = manifests.reduce(0) { $0 + $1.bytes.count(where: { $0 == UInt8(ascii: "$") }) }
+        return values.values.allSatisfy { $0.utf8.count <= Self.addedBytesMax / max(1, count) }
+    }
 
     func substituted(in object: ValueMap, unknown: inout Set<String>) -> ValueMap {
         let isDisabled: Bool = ["labels", "annotations"].contains {
@@ -59,7 +64,7 @@ struct FluxVariables: Sendable {
                 return depth >= 0
             }
             guard depth < 0 else { break }
-            let known: String? = result.utf8.count < Self.textBytesMax ? value(of: expression) : nil
+            let known: String? = value(of: expression)
             if known == nil { unknown.insert(String(Self.name(in: expression))) }
             result += known ?? "${\(expression)}"
             rest = rest[expression.endIndex...].dropFirst()

@@ -1,5 +1,5 @@
 import Manifests
-import OfflineValidation
+import Wire
 
 /// Names the changed files whose effect a comparison may lack.
 struct UncomparedFiles {
@@ -22,7 +22,7 @@ struct UncomparedFiles {
             let uses: [ChangedFiles.Use] = [(new, file), (old, trees.previous(file))].filter { $0.1.exists }.map {
                 $0.0.use(of: $0.1.resolved)
             }
-            guard let reason = uses.contains(.accounted) ? doubt(about: file) : reason(uses.first, file) else {
+            guard let reason = uses.contains(.reachesObject) ? doubt(about: file) : reason(uses.first, file) else {
                 return nil
             }
             return Omission(
@@ -33,6 +33,7 @@ struct UncomparedFiles {
     }
 
     private func reason(_ use: ChangedFiles.Use?, _ file: Path) -> String? {
+        if use == .inFailedUnit { return "its unit is not rendered" }
         if case .withoutObject(let reason, let remedy)? = use { return reason + (remedy.map { " (\($0))" } ?? "") }
         guard ChangedFiles.mayBeInput(file) else { return nil }
         return
@@ -41,23 +42,41 @@ struct UncomparedFiles {
 
     /// A chart can have branches that no rendering has taken.
     private func doubt(about file: Path) -> String? {
-        func readsCluster(_ template: Path) -> Bool { template.mentions(".Capabilities.APIVersions", "lookup \"") }
         guard ChangedFiles.mayBeInput(file), options.permissions.permitsReading(file) else { return nil }
         let includers: Set<Path> = current.graph.includers(of: [file])
         let users: [Unit] = current.units.filter {
-            $0.chart != nil && $0.isRendered && (includers.contains($0.file) || $0.inputs.contains(file))
+            $0.isRendered
+                && ($0.chart != nil && includers.contains($0.file) || $0.release?.files.contains(file) == true)
         }
-        guard !users.isEmpty else { return nil }
-        let hasEffect: Bool = users.contains {
-            $0.manifests.map(\.bytes) != previous.unit($0.id)?.manifests.map(\.bytes)
+        guard !users.isEmpty, !hasSameData(file) else { return nil }
+        let dependsOnCluster = "its effect may depend on the APIs or the objects of the cluster"
+        if Self.readsCluster(file) { return dependsOnCluster }
+        guard users.allSatisfy({ $0.manifests.map(\.bytes) == previous.unit($0.id)?.manifests.map(\.bytes) }) else {
+            return nil
         }
-        if readsCluster(file)
-            || !hasEffect && users.contains(where: { $0.chart?.templates.contains(where: readsCluster) == true })
-        {
-            return "its effect may depend on the APIs or the objects of the cluster"
+        if users.contains(where: \.isFallback) {
+            return "it has no effect with the chart's defaults, and no deployment of the chart is known"
         }
-        guard !hasEffect, users.contains(where: \.isFallback) else { return nil }
-        return "it has no effect with the chart's defaults, and no deployment of the chart is known"
+        // The templates of remote charts and of dependencies are not searched.
+        let isCertain: Bool = users.allSatisfy { unit in
+            unit.chart.map { $0.dependencies.isEmpty && !$0.directory.allFiles.contains(where: Self.readsCluster) }
+                ?? false
+        }
+        return isCertain ? nil : dependsOnCluster
+    }
+
+    private static func readsCluster(_ template: Path) -> Bool {
+        template.mentions(".Capabilities.APIVersions", "lookup \"")
+    }
+
+    /// Whether only the comments or the formatting of a YAML file have changed.
+    private func hasSameData(_ file: Path) -> Bool {
+        let earlier: Path = previous.trees.previous(file)
+        guard file.isYAML, !Chart.isTemplate(file), earlier.resolved == earlier,
+            let old = try? ConfigurationFile(at: earlier),
+            let new = try? ConfigurationFile(at: file)
+        else { return false }
+        return old.documents.map(\.value) == new.documents.map(\.value)
     }
 
     /// What git ignores is no part of a change, unless the earlier version has it.

@@ -102,7 +102,8 @@ struct UnitComparison {
         let root: Unit.ID = side.id(unit.ancestors.first ?? unit.id)
         // Such a unit of the layout has only taken the place of the first or the last deployment of its files.
         let isSubstitute: Bool = other.byID[id] == nil && other.replaced.contains(root) && !side.replaced.contains(root)
-        guard unit.isSelected, !isSubstitute else { return false }
+        // In a plain directory, that is decided for each file.
+        guard unit.isSelected, !isSubstitute || !unit.needsRendering else { return false }
         omissions += Self.omissions(of: unit, in: side)
         guard unit.isAsApplied else { return false }
         if let counterpart = other.byID[id], !counterpart.isOutside { return counterpart.isAsApplied }

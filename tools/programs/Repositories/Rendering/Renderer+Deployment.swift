@@ -29,6 +29,9 @@ extension Renderer {
                 throw Broken(findings: [.error(.buildFailed, file: names[deployment.file], line: 1, message.summary)])
             }
         }
+        guard deployment.variables?.fit(unit.manifests) != false else {
+            throw Withheld(reason: "the variables of \(deployment.title) are too large to substitute")
+        }
         var unknown: Set<String> = []
         unit.entries = unit.entries.map { $0.map { deployment.completed($0, unknown: &unknown) } }
         unit.unknownVariables = unknown
