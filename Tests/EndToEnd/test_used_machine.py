@@ -235,13 +235,37 @@ def test_the_machine_becomes_a_router_only_on_request(machine, consent):
     eventually(lambda: machine.reached_from("uplink", ALLOWED))
 
 
+def test_rules_that_deny_only_some_packets_keep_the_networks_apart(machine):
+    machine("iptables -N ufw-after-forward; iptables -A FORWARD -j ufw-after-forward")
+    machine("iptables -A FORWARD -p udp -j DROP" + INSTALL)
+    eventually(lambda: machine.reached_by_pod(ALLOWED, "198.51.100.2") == [ALLOWED, "198.51.100.2"])
+    assert machine.reached_from("uplink", ALLOWED) == []
+
+
+@pytest.mark.parametrize("change", ["iptables -A FORWARD -i eth0 -j ACCEPT", "ip link add vpn type veth peer name far"])
+def test_later_routing_outlasts_the_removal(machine, change):
+    machine(f"{INSTALL}; {change}")
+    assert "keeping IP forwarding on" in machine.run(REMOVE).stderr
+    eventually(lambda: machine.reached_from("uplink", ALLOWED))
+
+
+def test_a_stopped_docker_does_not_cut_off_a_bridge(machine):
+    machine("ip link add guests type bridge; ln -s containerd /opt/martlet/bin/dockerd" + INSTALL)
+    assert "-P FORWARD ACCEPT" in machine("iptables -S FORWARD")
+
+
+def test_native_forwarding_rules_are_reported(machine):
+    machine("nft 'add table ip own; add chain ip own inward {type nat hook prerouting priority -100;}'" + INSTALL)
+    assert "of the nftables table own are not checked" in machine.run(TIMER).stderr
+
+
 def test_the_kubelet_and_the_server_may_share_a_directory(machine):
-    own = "/var/lib/martlet/volumes/photos"
+    own = "/var/lib/martlet/volumes/photos /var/lib/martlet-node/downloads/films"
     machine(f"ln -s martlet /var/lib/kubelet; mkdir -p {own}; ip link add earlier type bridge")
     machine(INSTALL + "; cd /var/lib/martlet; mkdir -p pki; touch pki/{ca,kubelet}.key")
     machine(REMOVE)
     assert machine("ls /var/lib/martlet/pki; cat /proc/sys/net/ipv4/ip_forward") == "ca.key\n0\n"
-    machine(f"{REMOVE} --delete-data; test -d {own}")
+    machine(f"{REMOVE} --delete-data; ls {own}")
 
 
 def test_later_settings_outlast_a_second_run_and_the_removal(machine):

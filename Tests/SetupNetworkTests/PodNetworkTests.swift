@@ -167,7 +167,7 @@ struct PodNetworkTests {
         let socket = try HostPorts.Socket(line: #"tcp LISTEN 0 1 *:80 *:* users:(("a",pid=7,fd=3))"#)
         var ports = HostPorts(sockets: [socket], sshSettings: [], attachments: [], podProcesses: [7])
         for run in 0...12 {
-            ports.hold(ports.held, at: [], confirmed: [])
+            for takesPods in [false, true] { ports.hold(ports.held, at: [], confirmed: [], takesPods: takesPods) }
             #expect(ports.taken(at: [], earlier: []).byPods == (run < 12 ? "80/TCP" : ""))
             ports.sockets = []
         }
@@ -178,7 +178,7 @@ struct PodNetworkTests {
         #expect(ports.taken(at: [], earlier: []).all == "88/TCP")
         let rules = ["--dport 89 -j REDIRECT --to-ports 8080", "--dports 21,50:51,10000:20000 -j DNAT --to 192.0.2.1"]
         ports.nat = FirewallTable(name: "nat", lines: rules.map { "-A PREROUTING -p tcp -m tcp \($0)" })
-        #expect(ports.taken(at: [], earlier: []).all == "21/TCP,50/TCP,51/TCP,89/TCP")
+        #expect(ports.taken(at: [], earlier: []).byPods == "21/TCP,50/TCP,51/TCP,89/TCP")
         #expect(ports.nat?.forwardedPorts(at: []).isComplete == false)
     }
 }

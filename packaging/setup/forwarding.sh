@@ -5,15 +5,18 @@ ipv4=/proc/sys/net/ipv4
 
 users_forward_rules() { iptables --wait --list-rules FORWARD | awk '$1 == "-A" && $NF !~ /^(KUBE|MARTLET)-/'; }
 
+users_accept_rules() { users_forward_rules | awk '$NF == "ACCEPT"'; }
+
 start_forwarding() {
     [ "$(cat "$ipv4/ip_forward")" = 0 ] || return 0
     # Docker sets this policy only if it finds forwarding off. The kubelet starts after it, unless it starts on demand.
-    # The policy would cut off the interfaces that forward already.
+    # The policy would cut off the interfaces that forward already, and the machines on a bridge.
     if command -v dockerd >/dev/null && ! systemctl is-active --quiet docker && ! grep -qx 1 "$ipv4"/conf/*/forwarding \
-        && [[ $(iptables-save -t filter) = *$'\n:FORWARD ACCEPT '*$'\nCOMMIT'* ]]; then
+        && ! compgen -G '/sys/class/net/*/bridge' >/dev/null && [[ $(iptables-save -t filter) = *$'\n:FORWARD ACCEPT '*$'\nCOMMIT'* ]]; then
         users_forward_rules | put "$changes/forward-policy"
         iptables --wait --policy FORWARD DROP
     fi
+    remember "$changes/accept-rules" "$(users_accept_rules)"
     # Each change of ip_forward resets these.
     remember "$changes/with-forwarding" "$(cd "$ipv4" && grep . conf/*/forwarding conf/all/accept_redirects)"
     echo 1 >"$ipv4/ip_forward"
@@ -46,17 +49,24 @@ restore_route_localnet() {
         || cat "$changes/route_localnet" >"$ipv4/conf/all/route_localnet"
 }
 
+# Names what may have come to depend on it since the setup, as Docker, virtual machines or a VPN do.
+user_of_forwarding() {
+    local path name
+    [ "$(cat "$ipv4/ip_forward")" = 1 ] || return 0
+    for path in /sys/class/net/*/; do
+        name=$(basename "$path")
+        if [ -e "$changes/separation" ]; then [[ $name != veth* ]] && ! grep -qsF "conf/$name/" "$changes/with-forwarding"
+        else [ -d "$path/bridge" ]
+        fi && echo "the interface $name" && return
+    done
+    [ "$(users_accept_rules)" = "$(recall "$changes/accept-rules")" ] || echo "a rule of the chain FORWARD"
+}
+
 restore_forwarding() {
     local name value rules
     [ "$(recall "$changes/ip_forward")" = 0 ] || return 0
-    # Docker or virtual machines may have come to depend on it.
-    for name in /sys/class/net/*/bridge; do
-        name=$(basename "${name%/*}")
-        if [ ! -e "$changes/separation" ] || ! grep -qsF "conf/$name/" "$changes/with-forwarding"; then
-            say "keeping IP forwarding on until a reboot, because the bridge $name may need it"
-            return
-        fi
-    done
+    name=$(user_of_forwarding)
+    [ -z "$name" ] || { say "keeping IP forwarding on until a reboot, because $name may need it" && return; }
     [ "$(configured 'ip_forward|conf/all/forwarding')" != 1 ] || return 0
     echo 0 >"$ipv4/ip_forward"
     while IFS=: read -r name value; do

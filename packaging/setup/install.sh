@@ -99,11 +99,11 @@ install_binaries() {
     local name source=$from
     if [ -z "$source" ]; then
         version=$(newer_version)
-        [ -z "$version" ] || { source=$state/downloads && download_binaries "$source" "$version"; }
+        [ -z "$version" ] || { source=$changes/downloads && download_binaries "$source" "$version"; }
     fi
     # kubeadm is the last, and so has the version of a complete set.
     [ -z "$source" ] || for name in kubelet kubectl kubeadm; do put "$binaries/$name" 755 <"$source/$name"; done
-    delete "$state/downloads"
+    delete "$changes/downloads"
     type -P kubectl >/dev/null || add_link "$binaries/kubectl" /usr/local/bin/kubectl
     # Network plugins expect this directory.
     for name in /usr/lib/cni/*; do add_link "$name" "/opt/cni/bin/${name##*/}"; done
@@ -188,7 +188,7 @@ END
 join_cluster() { # endpoint token hash...
     local list ignored=Swap
     systemctl stop kubelet
-    delete /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt} /var/lib/kubelet/pki "$changes/nodes"
+    delete /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt} /var/lib/kubelet/pki/kubelet* "$changes/nodes"
     # kubeadm rejects cgroup v1, and finds no kernel configuration in a container.
     has_cgroup_v2 && ! is_in_container || ignored+=", SystemVerification"
     list=$(printf '"%s",' "${@:3}")

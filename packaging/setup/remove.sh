@@ -127,7 +127,7 @@ remove_files() {
     find_kubelet_files
     # NAMESPACE_NAME_UID
     for link in /var/log/pods/*; do [[ ! $link =~ _.+_[0-9a-f-]{32,36}$ ]] || paths+=("$link"); done
-    delete "${paths[@]}" "$runtime" "$state/downloads" "$state"/containerd/{io.containerd.*,tmpmounts}
+    delete "${paths[@]}" "$runtime" "$state"/containerd/{io.containerd.*,tmpmounts}
     remove_if_empty "${shared_directories[@]}"
     report_kept_files /var/lib/kubelet
 }

@@ -52,6 +52,22 @@ enum Firewall: String, Sendable, CaseIterable {
         }
     }
 
+    /// Returns the user's tables of nftables that can redirect incoming connections.
+    func nativeNATTables() async throws -> [String] {
+        guard HostCommand.exists("nft"), isInstalled, try await usesNFTables() else { return [] }
+        let listing = try Value(json: try await HostCommand("nft", "--json", "list", "chains").run())
+        let chains: [Value] = listing.items("nftables").map { $0.field("chain") }.filter {
+            $0.text("type") == "nat" && $0.text("hook") == "prerouting"
+                && [rawValue, "inet"].contains($0.text("family"))
+        }
+        return Set(
+            chains.filter { $0.text("table") != "nat" || $0.text("name") != "PREROUTING" }.compactMap {
+                $0.text("table")
+            }
+        )
+        .subtracting(["kube-proxy"]).sorted()
+    }
+
     private func usesNFTables() async throws -> Bool {
         try await HostCommand(program, "--version").lines().contains { $0.hasSuffix("(nf_tables)") }
     }

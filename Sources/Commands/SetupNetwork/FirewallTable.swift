@@ -178,7 +178,14 @@ struct FirewallTable: Sendable {
         return found
     }
 
-    func deniesTheRest(in chain: String) -> Bool { self[chain].contains { isFinal($0) } }
+    /// Whether a rule without any condition denies what reaches it.
+    func deniesTheRest(in chain: String, depth: Int = 0) -> Bool {
+        self[chain].prefix { $0.target != "RETURN" }.contains { rule in
+            guard let target = rule.target, rule.matchesAll, !rule.matches.words.contains("-p"), depth < Self.depthMax
+            else { return false }
+            return ["DROP", "REJECT"].contains(target) || deniesTheRest(in: target, depth: depth + 1)
+        }
+    }
 
     private func isFinal(_ rule: Rule, depth: Int = 0) -> Bool {
         guard rule.matchesAll, let target = rule.target, depth < Self.depthMax else { return false }

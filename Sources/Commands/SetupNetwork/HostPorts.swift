@@ -44,7 +44,7 @@ struct HostPorts: Sendable {
     var podProcesses: Set<Int> = []
     /// Nil if the table cannot be read, which the repair of the pod network reports.
     var nat: FirewallTable?
-    /// The programs' ports of the last report, which stand in for an unreadable table.
+    /// The ports of pods and rules in the last report, which stand in for an unreadable table.
     var reported: Set<String> = []
     /// The ports of pods that may be restarting, with the number of runs for which each still counts.
     var held: [String: Int] = [:]
@@ -53,35 +53,44 @@ struct HostPorts: Sendable {
     private static let heldRuns: Int = 12
 
     /// Takes over ``held`` from the previous run.
-    mutating func hold(_ earlier: [String: Int], at addresses: [String], confirmed: Set<String>) {
-        held = earlier.filter { $0.value > 1 }.mapValues { $0 - 1 }
+    ///
+    /// - Parameter takesPods: False while the node is cordoned or not ready, so that no pod can come back.
+    mutating func hold(_ earlier: [String: Int], at addresses: [String], confirmed: Set<String>, takesPods: Bool) {
+        held = !takesPods ? earlier : earlier.filter { $0.value > 1 }.mapValues { $0 - 1 }
         for port in users(at: addresses, earlier: confirmed).pods { held[port] = Self.heldRuns }
     }
 
     /// The ports that count only if the next run sees them too.
     var unconfirmed: [String] { Set(sockets.filter(\.mayBeClient).map(\.port)).sorted() }
 
-    /// Returns lists such as `22/TCP,53/UDP`: all ports in use, and those that only pods use.
+    /// Returns lists such as `22/TCP,53/UDP`: all ports in use, and those that only pods or forwarding rules use.
+    /// These displace no Service that has the port already, since a rule may be meant for other traffic.
     ///
     /// - Parameter earlier: The ``unconfirmed`` ports of the previous run.
     func taken(at addresses: [String], earlier: Set<String>) -> (all: String, byPods: String) {
         let (ports, running) = users(at: addresses, earlier: earlier)
-        let ofPods: Set<String> = running.union(held.keys)
+        let ofPods: Set<String> = running.union(held.keys).union(forwarded(at: addresses))
         return (Self.list(ports.union(ofPods)), Self.list(ofPods.subtracting(ports)))
     }
 
-    /// Returns the value of ``SetupAnnotations/otherPorts``.
-    func taken(atOther addresses: Set<String>, earlier: Set<String>) -> String {
-        let everywhere: Set<String> = users(at: [], earlier: earlier).programs
+    /// Returns the value of ``SetupAnnotations/addressPorts``.
+    func taken(atEach addresses: Set<String>, earlier: Set<String>) -> String {
+        func ports(at some: [String]) -> Set<String> {
+            users(at: some, earlier: earlier).programs.union(forwarded(at: some))
+        }
+        let everywhere: Set<String> = ports(at: [])
         let lines: [(String, Set<String>)] =
             [(MachinePorts.anyAddress, everywhere)]
-            + addresses.sorted().map { ($0, users(at: [$0], earlier: earlier).programs.subtracting(everywhere)) }
+            + addresses.sorted().map { ($0, ports(at: [$0]).subtracting(everywhere)) }
         return lines.map { $1.isEmpty ? $0 : "\($0) \(Self.list($1))" }.joined(separator: "\n")
     }
 
+    private func forwarded(at addresses: [String]) -> Set<String> {
+        nat.map { Set($0.forwardedPorts(at: addresses.compactMap { IPAddress($0) }).ports) } ?? reported
+    }
+
     private func users(at addresses: [String], earlier: Set<String>) -> (programs: Set<String>, pods: Set<String>) {
-        var ports: Set<String> =
-            nat.map { Set($0.forwardedPorts(at: addresses.compactMap { IPAddress($0) }).ports) } ?? reported
+        var ports: Set<String> = []
         var ofPods: Set<String> = []
         let hosts: [String] = ["*", "0.0.0.0", "::"] + addresses + addresses.map { "::ffff:\($0)" }
         for socket in sockets where hosts.contains(socket.host) {

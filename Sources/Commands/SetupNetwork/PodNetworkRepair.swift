@@ -42,16 +42,10 @@ package struct PodNetworkRepair: Sendable {
         var annotations: [String: String] = [:]
         let network: PodNetwork? = await problems.attempt("the pod network is not checked") { try await readNetwork() }
         let ports: HostPorts? = await problems.attempt("the machine's ports are not checked") {
-            try await readPorts(of: own.flatMap { BalancingNode($0) }, network?.host, into: &annotations)
+            try await readPorts(of: own, network?.host, into: &annotations)
         }
-        if ports?.nat?.forwardedPorts(at: network?.host.ownAddresses.compactMap { IPAddress($0) } ?? []).isComplete
-            == false
-        {
-            problems.add([
-                "the firewall forwards more than \(FirewallTable.forwardedPortsMax) ports, so its widest ranges are not "
-                    + "checked: give Services no port in them"
-            ])
-        }
+        let unchecked: [String]? = await problems.attempt { try await uncheckedForwards(ports?.nat, network?.host) }
+        problems.add((unchecked ?? []).map { "\($0) are not checked: give Services none of their ports" })
         if let network {
             await repair(network, ports, &problems)
             annotations[SetupAnnotations.podNetwork] = network.isInUse ? "setup" : ""
@@ -64,27 +58,38 @@ package struct PodNetworkRepair: Sendable {
     private func record(_ name: String) throws(FileError) -> [String] { try Files.lines(of: "\(records)/\(name)") }
 
     private func readPorts(
-        of own: BalancingNode?, _ host: HostNetwork?, into annotations: inout [String: String]
+        of object: CoreV1.Node?, _ host: HostNetwork?, into annotations: inout [String: String]
     ) async throws -> HostPorts {
         var found: HostPorts = try await HostPorts.read()
+        let own: BalancingNode? = object.flatMap { BalancingNode($0) }
         let addresses: [String] = own?.addresses ?? []
         let earlier: Set<String> = Set(try record("udp-ports"))
         var held: [String: Int] = [:]
         for words in try record("pod-ports").map({ $0.split(separator: " ") }) where words.count == 2 {
             held[String(words[0])] = Int(words[1])
         }
-        found.reported = own?.machinePorts ?? []
-        found.hold(held, at: addresses, confirmed: earlier)
+        found.reported = own?.podPorts ?? []
+        found.hold(
+            held, at: addresses, confirmed: earlier,
+            takesPods: own?.isReady == true && object?.spec.unschedulable != true)
         let taken = found.taken(at: addresses, earlier: earlier)
         annotations[SetupAnnotations.hostPorts] = taken.all
         annotations[SetupAnnotations.podPorts] = taken.byPods
         // kube-proxy serves node ports on loopback too.
-        if found.nat != nil, let others = host?.ownAddresses.subtracting(addresses).union(["127.0.0.1"]) {
-            annotations[SetupAnnotations.otherPorts] = found.taken(atOther: others, earlier: earlier)
+        if found.nat != nil, let all = host?.ownAddresses.union(addresses + ["127.0.0.1"]) {
+            annotations[SetupAnnotations.addressPorts] = found.taken(atEach: all, earlier: earlier)
         }
         try Files.update("\(records)/udp-ports", lines: found.unconfirmed)
         try Files.update("\(records)/pod-ports", lines: found.held.map { "\($0.key) \($0.value)" }.sorted())
         return found
+    }
+
+    private func uncheckedForwards(_ nat: FirewallTable?, _ host: HostNetwork?) async throws -> [String] {
+        let addresses: [IPAddress] = host?.ownAddresses.compactMap { IPAddress($0) } ?? []
+        let isComplete: Bool = nat?.forwardedPorts(at: addresses).isComplete ?? true
+        return try await Firewall.ip.nativeNATTables().map { "the forwarding rules of the nftables table \($0)" }
+            + (isComplete
+                ? [] : ["the firewall forwards over \(FirewallTable.forwardedPortsMax) ports, so its widest ranges"])
     }
 
     private func readNetwork() async throws -> PodNetwork {

@@ -3,7 +3,7 @@ import Wire
 
 /// The ports of a machine's own programs at each of its addresses, as a node of `martlet setup` reports them.
 package struct MachinePorts: Sendable {
-    /// Stands for the addresses of ``SetupAnnotations/otherPorts``, whose own lines add further ports.
+    /// Stands for all addresses in ``SetupAnnotations/addressPorts``, whose own lines add further ports.
     package static let anyAddress: String = "*"
 
     /// Ports such as `22/TCP`.
@@ -13,18 +13,18 @@ package struct MachinePorts: Sendable {
 
     /// Returns nil if the node reports no ports.
     package init?(_ object: CoreV1.Node) {
-        let others: String? = object.metadata.annotation(SetupAnnotations.otherPorts)
-        guard others != nil || object.metadata.annotation(SetupAnnotations.hostPorts) != nil,
+        let lines: String? = object.metadata.annotation(SetupAnnotations.addressPorts)
+        guard lines != nil || object.metadata.annotation(SetupAnnotations.hostPorts) != nil,
             let node = BalancingNode(object)
         else { return nil }
         all = node.machinePorts.union(node.podPorts)
-        for line in (others ?? "").split(separator: "\n") {
+        for line in (lines ?? "").split(separator: "\n") {
             let words: [String] = line.split { $0 == " " || $0 == "," }.map(String.init)
             if let address = words.first { byAddress[address] = Set(words.dropFirst()) }
             all.formUnion(words.dropFirst())
         }
         byAddress[Self.anyAddress, default: []].formUnion(BalancingNode.reservedPorts)
-        for address in node.addresses { byAddress[address] = node.machinePorts }
+        for address in node.addresses { byAddress[address, default: []].formUnion(node.machinePorts) }
     }
 
     package func ports(at address: String) -> Set<String> {

@@ -105,7 +105,9 @@ struct NodeLoadBalancer: Sendable {
                 ? winner(of: single, own)
                 : others.first { $0.grants[single] == true } ?? winner(of: NodePortKey(port, at: nil), own)
         } else {
-            if place.node.podPorts.contains(port) { return "by a pod on node \(place.node.name)" }
+            if place.node.podPorts.contains(port) {
+                return "by a pod on node \(place.node.name), or by a forwarding rule there"
+            }
             rival = others.first { $0.reserves(port, at: place.address) || $0.uses(port, at: place.address) }
         }
         return rival.map { "by the Service \($0.name)" }
