@@ -20,6 +20,8 @@ DEFINITIONS = "customresourcedefinitions"
 VERSIONS = {
     "leases": "coordination.k8s.io/v1",
     "trees": "example.com/v1",
+    "oaks": "example.com/v1",
+    "elms": "example.com/v1",
     "roles": RBAC,
     "rolebindings": RBAC,
     DEFINITIONS: "apiextensions.k8s.io/v1",
@@ -51,7 +53,7 @@ def label(resource, name, value):
 
 
 class Gate(http.server.ThreadingHTTPServer):
-    """A webhook that admits everything, but only while it is open."""
+    """A webhook that admits and converts everything, but only while it is open."""
 
     request_queue_size = 512
 
@@ -65,7 +67,11 @@ class Gate(http.server.ThreadingHTTPServer):
             self.server.arrived.append(request.get("name"))
             self.server.opened.wait()
             self.server.actions.get(request.get("name"), lambda: None)()
-            body = json.dumps(review | {"response": {"uid": request["uid"], "allowed": True}}).encode()
+            response = {"allowed": True}
+            if "objects" in request:
+                converted = [one | {"apiVersion": request["desiredAPIVersion"]} for one in request["objects"]]
+                response = {"result": {"status": "Success"}, "convertedObjects": converted}
+            body = json.dumps(review | {"response": {"uid": request["uid"]} | response}).encode()
             self.send_response(200)
             self.send_header("content-length", str(len(body)))
             self.end_headers()

@@ -13,7 +13,7 @@ import pytest
 from bulk_operations import Operation
 from bulk_service import bulk as bulk
 from bulk_service import connect, selection
-from bulk_site import SLOW, Client, Site, create, delete, label, path
+from bulk_site import DEFINITIONS, SLOW, Client, Site, create, delete, label, path
 from disks import fill, small_disk
 from plane import API_ONLY, BIN, ControlPlane
 from waiting import eventually
@@ -326,6 +326,53 @@ def test_the_deletion_of_a_namespace_spares_its_successor(site):
     admin.add(create("namespaces", "later"), delete("namespaces", "later"))
     eventually(lambda: not admin.get("namespaces", "later"))
     assert all(admin.get(kind, "forced/new") for kind in kinds)
+
+
+def versions(storage, served=("v1", "v2")):
+    schema = {"openAPIV3Schema": {"type": "object"}}
+    return [{"name": one, "served": one in served, "storage": one == storage, "schema": schema} for one in ("v1", "v2")]
+
+
+def define(admin, plural, **spec):
+    """Returns a function that replaces the versions."""
+    name, names = f"{plural}.example.com", {"plural": plural, "kind": "Of" + plural}
+    admin.add(create(DEFINITIONS, name, spec={"group": "example.com", "scope": "Namespaced", "names": names} | spec))
+    eventually(lambda: admin.get(plural))
+    return lambda new: admin.add(Operation("merge", DEFINITIONS, name, {"spec": {"versions": new}}))
+
+
+def test_a_migration_takes_turns_at_the_conversion_webhook(site, pool):
+    admin, names = site.clients[0], [f"default/o{n}" for n in range(60)]
+    hook = {"conversionReviewVersions": ["v1"], "clientConfig": site.gate.configuration["clientConfig"]}
+    serve = define(admin, "oaks", versions=versions("v2"), conversion={"strategy": "Webhook", "webhook": hook})
+    assert codes(admin.in_bulk([create("oaks", name) for name in names])) == [201] * 60
+    with site.gate.closed():
+        began = time.monotonic()
+        serve(versions("v1"))
+        many = pool.submit(admin.in_bulk, [label("oaks", name, "migrated") for name in names])
+        eventually(lambda: len(site.gate.arrived) >= 32)
+        time.sleep(1)
+        # The controllers list them too.
+        assert len(site.gate.arrived) < 50 or time.monotonic() - began > 30
+    assert codes(many.result()) == [200] * 60
+    admin.add(delete(DEFINITIONS, "oaks.example.com"))
+
+
+def test_no_object_outlives_its_namespace_because_its_version_changes(site):
+    admin = site.clients[0]
+    serve = define(admin, "elms", versions=versions("v1", ["v1"]))
+    admin.add(create("namespaces", "upgraded"), create("secrets", "upgraded/a", {"labels": SLOW}))
+    assert codes(admin.in_bulk([create("elms", "upgraded/a")])) == [201]
+    hook = webhook(site, "upgraded", matchConditions=[], objectSelector={"matchLabels": SLOW})
+    admin.add(create("validatingwebhookconfigurations", "upgraded", webhooks=[hook]))
+    with site.gate.closed():
+        admin.add(delete("namespaces", "upgraded"))
+        eventually(lambda: site.gate.arrived)
+        serve(versions("v2", ["v2"]))
+        eventually(lambda: admin.request("GET", "/apis/apiregistration.k8s.io/v1/apiservices/v2.example.com")[0] == 200)
+        time.sleep(2)
+    eventually(lambda: not admin.get("namespaces", "upgraded"))
+    assert admin.request("GET", "/apis/example.com/v2/elms")[1]["items"] == []
 
 
 def test_an_atomic_submit_keeps_a_quota_before_the_objects_that_follow_it(site):

@@ -113,6 +113,10 @@ public final class NamespaceController: Controller {
         for type in Self.contentTypes + custom where discovered.failures[type.apiVersion] == nil {
             await clear(type)
         }
+        // A version that is no longer served has looked empty.
+        if !Set(context.kinds.custom).isSuperset(of: custom) {
+            content.failures.append("the served versions have changed")
+        }
         return content
     }
 

@@ -30,7 +30,7 @@ extension Registry {
         var containers: [Container] = []
         if let namespace = requiredNamespace(of: operation) {
             guard let found = try container(Self.namespaceType, namespace),
-                admitted == nil || admitted?.uid == found.container.uid
+                admitted == nil && found.isBeingDeleted || admitted?.uid == found.container.uid
             else { throw .notFound(GroupResource(Self.namespaceType), namespace) }
             if found.isBeingDeleted {
                 throw .namespaceTerminating(operation.qualified, name: name, namespace: namespace)

@@ -51,8 +51,13 @@ extension Registry {
     func write(_ proposal: Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
         if case .binding = proposal.origin { return try await store(proposal, in: nil, operation) }
         let isSentWithoutLabels = proposal.current == nil && proposal.object.metadata.tree["labels"] == nil
-        let namespace: Container? = try proposal.current == nil ? openNamespace(of: operation) : nil
-        let admitted: Proposal = try await admitted(proposal, operation)
+        var namespace: Container? = try proposal.current == nil ? openNamespace(of: operation) : nil
+        var admitted: Proposal = try await admitted(proposal, operation)
+        // Admission has waited for a new namespace, which may have been replaced since.
+        if namespace == nil, proposal.current == nil, let found = try openNamespace(of: operation) {
+            namespace = found
+            admitted = try await self.admitted(proposal, operation)
+        }
         let isNameGenerated = admitted.current == nil && admitted.object.needsName
         for attempt in 0..<Self.generatedNamesMax {
             var named: Proposal = admitted

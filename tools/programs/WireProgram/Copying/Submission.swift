@@ -97,18 +97,18 @@ struct Submission {
         }
     }
 
-    /// In an atomic batch, a quota limits the objects that follow it in the input, so they do not overtake it.
+    /// In an atomic batch, a quota limits what follows it. So it goes as early as it can without overtaking an object.
     private func stages(of indices: [Int]) -> [[Int]] {
         var stages: [CreationOrder: [Int]] = [:]
-        var earliest: CreationOrder = .others
-        for index in indices.reversed() {
+        var latest: CreationOrder = .prerequisites
+        for index in indices {
             let identity: ObjectIdentity = manifests[index].identity
             let isLimit: Bool = settings.isAtomic && identity.qualifiedKind == "ResourceQuota"
-            let order: CreationOrder = isLimit ? earliest : CreationOrder(of: identity)
-            if order >= .prerequisites { earliest = min(earliest, order) }
+            let order: CreationOrder = isLimit ? latest : CreationOrder(of: identity)
+            if order <= .others { latest = max(latest, order) }
             stages[order, default: []].append(index)
         }
-        return stages.sorted { $0.key < $1.key }.map { $0.value.reversed() }
+        return stages.sorted { $0.key < $1.key }.map(\.value)
     }
 
     /// Divides objects so that each round has only one version of each. A retry then cannot overtake a later version.

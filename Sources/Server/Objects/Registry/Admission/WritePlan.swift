@@ -71,6 +71,7 @@ final class WritePlan: Sendable {
 
 extension Registry {
     func mayCallWebhooks(toDelete operation: Operation) -> Bool {
+        if operation.definition?.custom?.webhook != nil { return true }
         let plan: WritePlan = admission.plan(for: WriteClass(.delete, operation, objectType: operation.type), self)
         return (plan.matched.mutatingWebhooks + plan.matched.validatingWebhooks).contains {
             $0.scope.mayInclude(namespaceOf: operation, self)

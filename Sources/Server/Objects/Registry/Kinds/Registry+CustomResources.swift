@@ -40,7 +40,10 @@ extension Registry {
         // Conversions are cached and shared, so the whole operation counts as one call.
         if let kind = operation.definition?.custom, kind.webhook != nil, operation.verb != .watch {
             let server: String = "the conversion of \(operation.qualified)"
-            if operation.type !== kind.storage { turn = try await outgoing.turns.wait(at: server, for: operation) }
+            // An existing object may be stored in an older version.
+            if operation.type !== kind.storage || operation.verb != .create {
+                turn = try await outgoing.turns.wait(at: server, for: operation)
+            }
             call = try await outgoing.begin(to: server, by: operation.caller)
         }
         let outcome = try await executeOnNewest(action, operation)
