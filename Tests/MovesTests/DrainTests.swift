@@ -205,9 +205,13 @@ struct DrainTests {
     func sharedService() async throws {
         let world = try await RebalancingWorld.even(nodes: 3, workloads: 2, surges: false)
         world.services[PodName("default", "both")] = ["tier": "all"]
-        let command = world.startCommand(draining: world.workloads.map { $0.pods[0].spec.nodeName })
+        try await world.run(seconds: 20)
+        let command = world.startCommand(draining: world.workloads.map { $0.pods[0].spec.nodeName }, probation: 20)
         try await world.run(seconds: 120) { world in
-            command.result != nil || world.workloads.allSatisfy { $0.availablePods(now: world.now).isEmpty }
+            command.result != nil
+                || !world.workloads.flatMap(\.pods).contains {
+                    $0.isActive && $0.isAvailable(minReadySeconds: 15, now: world.now)
+                }
         }
         #expect(command.hasSucceeded && command.plan?.downtime == ["Deployment default/w0", "Deployment default/w1"])
     }

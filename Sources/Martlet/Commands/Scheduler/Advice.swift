@@ -142,6 +142,8 @@ struct Advice {
                 && pod.spec.containers.allSatisfy { $0.resources.requests["memory"] == nil }
         }
         let remedy: String = read.isDump ? "add pods.metrics.k8s.io to the dump" : "install metrics-server"
+        // A node's sample stands in for those of its pods.
+        guard !read.objects.contains(where: { MetricsV1beta1.NodeMetrics($0) != nil }) else { return notes }
         if measured.isEmpty, !pods.isEmpty {
             notes.append("Overloaded nodes cannot be found without metrics: \(remedy).")
         }

@@ -45,19 +45,24 @@ extension CommandRun {
             rebalancer.progress.unplaced.noteSize(of: pod)
             let entries: [MoveReport.Pod] = workloads[pod.owner] ?? []
             let areParallel: Bool = entries.allSatisfy { $0.way == .surge && !$0.to.isEmpty }
-            let deadline: PodDeadline = PodDeadline(
+            var own: PodDeadline.BudgetWaits = waits[move.uid] ?? PodDeadline.BudgetWaits()
+            // These pods are evicted in any case, so an early start costs little.
+            if !pod.canSurge { own.start = max(own.start, PodDeadline.BudgetWaits.unknownStart) }
+            var deadline: PodDeadline = PodDeadline(
                 timeout: timeout,
                 graceSeconds: drain.gracePeriodSeconds ?? object.spec.terminationGracePeriodSeconds ?? 30,
                 rounds: (entries.count - 1) / (areParallel ? pod.controller?.surgesMax ?? 1 : 1) + 1,
-                waits: waits[move.uid] ?? PodDeadline.BudgetWaits())
+                waits: own)
+            if entries.contains(where: \.to.isEmpty) { deadline.isPaced = false }
             cluster.request.deadlines[move.uid] = deadline
             guard pod.isServing else { continue }
             if deadline.evictsAfter == .zero,
                 let index = report.pods.firstIndex(where: {
-                    $0.uid == move.uid && $0.way == .surge && $0.reason.isEmpty
+                    $0.uid == move.uid && $0.way == .surge
                 })
             {
-                report.pods[index].reason = "to finish within --timeout, it is evicted instead if its budget allows"
+                let note: String = "to finish within --timeout, it is evicted instead if its budget allows"
+                report.pods[index].reason += (report.pods[index].reason.isEmpty ? "" : "; ") + note
             }
             let least: (probation: Duration, evictsAfter: Duration) = report.haste ?? (settings.probation, timeout)
             report.haste = (
@@ -74,10 +79,10 @@ extension CommandRun {
             let starts: [Duration] = selected.compactMap { pod in
                 pod.status.startTime.flatMap { start in pod.trueReadyCondition?.lastTransitionTime.map { $0 - start } }
             }
-            // A longer time shows a later change of readiness. If no start is known, there is no time to spare.
+            // A longer time shows a later change of readiness.
             let waits: PodDeadline.BudgetWaits = PodDeadline.BudgetWaits(
                 count: (budget.uids.count - 1) / max(1, budget.allowed),
-                start: max(.zero, starts.filter { $0 < timeout }.max() ?? timeout),
+                start: max(.zero, starts.filter { $0 < timeout }.max() ?? PodDeadline.BudgetWaits.unknownStart),
                 includesEnding: selected.contains { $0.metadata.controllerReference?.kind != "ReplicaSet" })
             for uid in budget.uids { found[uid] = waits }
         }

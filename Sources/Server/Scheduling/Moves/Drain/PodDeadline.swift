@@ -4,8 +4,11 @@
 struct PodDeadline: Equatable, Sendable {
     /// How often a disruption budget makes evictions wait for replacements, as it does for `kubectl drain`.
     struct BudgetWaits {
+        /// Enough for most image pulls.
+        static let unknownStart: Duration = .seconds(120)
+
         var count: Int = 0
-        /// How long the old pods took to become ready.
+        /// How long a replacement is expected to take until it is ready.
         var start: Duration = .zero
         /// Whether a replacement starts only after its pod has ended.
         var includesEnding: Bool = false
@@ -16,8 +19,8 @@ struct PodDeadline: Equatable, Sendable {
 
     /// From then on, it is evicted without waiting for a replacement, unless that causes unaccepted downtime.
     let evictsAfter: Duration
-    /// Whether a disruption budget limits how many pods leave at once.
-    let isPaced: Bool
+    /// Whether a disruption budget limits how many pods leave at once, and the replacements have room.
+    var isPaced: Bool
     /// Together, the probations of a workload take at most half of the time that is not reserved.
     private let probationMax: Duration
     /// A replacement that is late still gets this, since the old pod may be the last one that serves.

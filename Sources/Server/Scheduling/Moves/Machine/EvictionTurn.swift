@@ -35,7 +35,11 @@ struct EvictionTurn {
     var directOwner: String?
 
     private var replicas: Int { workload.replicas }
-    private var probation: Duration { max(request.probation(of: move, now: now), .seconds(workload.minReadySeconds)) }
+    /// `minReadySeconds` may delay an overdue eviction only if it concerns the last pod.
+    private var probation: Duration {
+        let seconds: Int = directOwner == nil || readyMin <= 1 ? workload.minReadySeconds : 0
+        return max(request.probation(of: move, now: now), .seconds(seconds))
+    }
     private var isNeeded: Bool { replicas > 1 || readyMin > 0 }
 
     /// Returns why the pod has to wait. Otherwise, the pod may be left with a mark.
