@@ -182,7 +182,9 @@ def test_a_dependency_has_the_version_of_its_lock(tmp_path):
         assert change.objects("--allow-network") == [REMOVED_CLAIM]
     (change.root / "shop/charts/web-1.0.0.tgz").unlink()
     write(change.root, {"shop/Chart.lock": dependency % "2.0.0"})
-    assert found(change) == ["shop/Chart.yaml:4 build-failed"]
+    write(change.root, {"web.yaml": service()})
+    assert found(change) == ["shop/Chart.yaml:1 not-rendered?"]
+    assert found(change, "--allow-network") == ["shop/Chart.yaml:4 build-failed"]
 
 
 def test_a_changed_value_is_rendered_twice_and_the_checkout_is_locked(tmp_path):

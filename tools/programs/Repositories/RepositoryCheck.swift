@@ -227,7 +227,9 @@ package struct RepositoryCheck {
                     return nil
                 }
                 explainSchema(&verdict, of: manifest)
-                if unit.deployment == nil || !unit.isRendered { patches.excuse(&verdict) }
+                if unit.deployment == nil || !unit.isRendered || unit.notes.contains(where: \.isSkipped) {
+                    patches.excuse(&verdict)
+                }
                 fragments.excuse(&verdict, of: manifest, in: unit)
                 MissingValues.excuse(&verdict, of: manifest, in: unit)
                 verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }

@@ -92,7 +92,7 @@ extension DeployedSource {
             otherThan: copied + " images replicas commonLabels labelWithoutSelector labelIncludeTemplates "
                 + "forceCommonLabels forceCommonAnnotations ignoreMissingComponents")
         var overlay: ValueMap = options.keeping(copied)
-        overlay["images"] = .list(options.texts("images").map { Self.image(withEnvironment($0)) })
+        overlay["images"] = .list(options.texts("images").map { Self.image(withEnvironment($0), in: top) })
         let replicas: [Value] = options.maps("replicas").map { given in
             var entry: ValueMap = given
             if let count = Int64(given.text("count")) { entry["count"] = .int(count) }
@@ -112,8 +112,8 @@ extension DeployedSource {
         build(top, with: overlay, ignoresMissingComponents: options["ignoreMissingComponents"] == .bool(true))
     }
 
-    /// Reads `[OLD=]NAME[:TAG][@DIGEST]`.
-    private static func image(_ text: String) -> Value {
+    /// Reads `[OLD=]NAME[:TAG][@DIGEST]`. A `*` keeps that part of the kustomization's entry.
+    private static func image(_ text: String, in top: Kustomization) -> Value {
         let sides: [Substring] = text.split(separator: "=", maxSplits: 1)
         var name: Substring = sides.last ?? ""
         var image = ValueMap()
@@ -127,6 +127,8 @@ extension DeployedSource {
         }
         image["name"] = .string(String(sides.count == 2 ? sides[0] : name))
         if sides.count == 2 { image["newName"] = .string(String(name)) }
+        let written: ValueMap = top.image(named: image.text("name"))
+        for key in ["newName", "newTag", "digest"] where image.text(key) == "*" { image[key] = written[key] }
         return .map(image)
     }
 
@@ -140,7 +142,10 @@ extension DeployedSource {
             return (options.text("include").isEmpty || Self.matches(name, options.text("include")))
                 && !Self.matches(name, options.text("exclude"))
         }
-        if all.contains(where: { $0.name.hasSuffix(".jsonnet") }) { leaveOut("it has Jsonnet files", at: field) }
+        if all.contains(where: { $0.name.hasSuffix(".jsonnet") }) {
+            leaveOut("it has Jsonnet files", at: field)
+            deployment.inputs += directory.allFiles
+        }
         if ["include", "exclude"].contains(where: { options.text($0).count { $0 == "{" } > 1 }) {
             return leaveOut("a pattern has several pairs of braces", at: field)
         }

@@ -21,8 +21,18 @@ extension DeployedSource {
         var overlay: ValueMap = spec.keeping(copied)
         overlay["namespace"] = spec["targetNamespace"]
         let top: Kustomization? = Kustomization(in: directory, permissions)
-        if top == nil {
-            let ignored: [Exclusion] = directory.parent.lineage.compactMap(sourceIgnore)
+        if let top {
+            overlay["images"] = .list(spec.maps("images").map { Self.merged(image: $0, into: top) })
+        } else {
+            var ignored: [Exclusion] = directory.parent.lineage.compactMap(sourceIgnore)
+            for repository in deployments.specs(ofRepository: reference.text("name")) {
+                let patterns: [IgnorePattern] = IgnorePattern.all(in: Array(repository.text("ignore").utf8))
+                if !patterns.isEmpty { ignored.append(Exclusion(root: deployments.root, paths: patterns)) }
+                let parts: [Path] = repository.texts("sparseCheckout").map { deployments.root.appending("./\($0)") }
+                guard parts.isEmpty || parts.contains(where: { $0.contains(directory) }) else {
+                    return leaveOut("its source has only a part of its path", at: "spec.path")
+                }
+            }
             let resources: [Path] = resources(in: directory, ignoring: ignored)
             if overlay.isEmpty, resources.allSatisfy(\.isFile) {
                 files = resources
@@ -34,6 +44,16 @@ extension DeployedSource {
         build(
             top ?? Kustomization(generatedIn: directory, permissions), with: overlay,
             ignoresMissingComponents: spec["ignoreMissingComponents"] == .bool(true))
+    }
+
+    /// Flux keeps the fields that an entry does not set. The tag and the digest count as one.
+    private static func merged(image: ValueMap, into top: Kustomization) -> Value {
+        var result: ValueMap = top.image(named: image.text("name"))
+        for keys in [["name"], ["newName"], ["newTag", "digest"]]
+        where keys.contains(where: { image[$0]?.isUnset == false }) {
+            for key in keys { result[key] = image[key] }
+        }
+        return .map(result)
     }
 
     /// Flux takes all manifests below a directory, and a subdirectory with a kustomization as a whole.
@@ -59,6 +79,13 @@ extension DeployedSource {
         for reference in postBuild.maps("substituteFrom") {
             guard let found = object(reference), let content = found.content else {
                 variables.areComplete = false
+                // An object of the repository may override the earlier values.
+                if let wanted = deployment.unresolved.last,
+                    context.written.mayEdit(wanted)
+                        || context.written.all(ofKind: wanted.kind).contains(where: { $0.identity.name == wanted.name })
+                {
+                    variables.values = [:]
+                }
                 continue
             }
             let isWithheld: Bool = found.isEncrypted || found.identity.kind == "Secret"

@@ -30,7 +30,7 @@ extension DeployedSource {
             return nil
         }
         guard let repository = object(reference)?.content?.map("spec") else {
-            leaveOut("the files do not have exactly one \(kind) \(reference.text("name"))", at: "spec")
+            leaveOut("the files do not have exactly one unpatched \(kind) \(reference.text("name"))", at: "spec")
             return nil
         }
         let url: String = repository.text("url")

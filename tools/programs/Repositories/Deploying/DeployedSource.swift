@@ -132,19 +132,23 @@ struct DeployedSource {
         }
     }
 
-    /// Returns the object that a reference of Flux names: a neighbor, or else the only such object in the files.
+    /// Returns the object that a reference of Flux names: a neighbor, or else the only one in the files, if unpatched.
     mutating func object(_ reference: ValueMap) -> Manifest? {
         let namespace: String = reference["namespace"]?.asString ?? manifest.identity.namespace
         func isMeant(_ other: Manifest) -> Bool {
             other.identity.kind == reference.text("kind") && other.identity.name == reference.text("name")
                 && (namespace.isEmpty || [namespace, ""].contains(other.identity.namespace))
         }
+        let wanted = Deployment.Reference(kind: reference.text("kind"), name: reference.text("name"))
         let candidates: [Manifest] =
             context.neighbors.first(where: isMeant).map { [$0] }
-            ?? context.written.all(ofKind: reference.text("kind")).filter(isMeant)
+            ?? (context.written.mayEdit(wanted) ? [] : context.written.all(ofKind: wanted.kind).filter(isMeant))
         guard let found = candidates.first, let content = found.content,
             candidates.allSatisfy({ $0.content == content })
-        else { return nil }
+        else {
+            deployment.unresolved.append(wanted)
+            return nil
+        }
         deployment.definition.append(.map(content))
         deployment.inputs.append(Path(resolving: found.origin.file))
         return found
@@ -166,6 +170,9 @@ struct DeployedSource {
 
     mutating func addValues(_ text: String, at field: String) {
         do throws(ConfigurationFile.Problem) { _ = try ConfigurationFile(Array(text.utf8)) } catch {
+            if text.contains("${") || TemplateText.explainsSyntaxError(in: Array(text.utf8)) {
+                return leaveOut("its values are a template", at: field)
+            }
             reject(.syntax, "in its values, \(error)", at: field)
         }
         release.inlineValues.append(Array(text.utf8))

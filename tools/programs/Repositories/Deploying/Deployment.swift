@@ -3,6 +3,11 @@ import Wire
 
 /// What an object of Flux or Argo CD adds to the source that it deploys.
 struct Deployment: Sendable {
+    struct Reference: Hashable, Sendable {
+        let kind: String
+        let name: String
+    }
+
     /// `Application web`
     let title: String
     /// Of the repository.
@@ -13,6 +18,8 @@ struct Deployment: Sendable {
     var definition: [Value] = []
     /// The files that the definition is read from, other than ``file``.
     var inputs: [Path] = []
+    /// The objects that it refers to, and whose deployed content is not known.
+    var unresolved: [Reference] = []
     /// Of objects that name none.
     var namespace: String?
     /// Flux's `commonMetadata`.

@@ -101,13 +101,24 @@ package struct RepositoryDiff {
         while true {
             let hasNew: Bool = try await after.select(where: Self.differs(from: before.units, trees))
             let hasOld: Bool = try await before.select(where: Self.differs(from: after.units, reversed))
-            guard hasNew || hasOld else { break }
+            if hasNew || hasOld { continue }
+            let old: [Deployment.Reference: [[UInt8]]] = Self.objects(of: before.units)
+            let new: [Deployment.Reference: [[UInt8]]] = Self.objects(of: after.units)
+            let hasReaders: Bool = try await after.select { unit in
+                unit.deployment?.unresolved.contains { old[$0] != new[$0] } == true
+            }
+            guard hasReaders else { break }
         }
         try current.adopt(after)
         try previous.adopt(before)
-        let mask = SecretMask(
-            [before, after].flatMap { $0.units.flatMap(\.manifests) + $0.written.all(ofKind: "Secret") })
+        let mask = SecretMask(KnownSecrets.values(in: before) + KnownSecrets.values(in: after))
         return (current, PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace), mask)
+    }
+
+    private static func objects(of units: [Unit]) -> [Deployment.Reference: [[UInt8]]] {
+        Dictionary(grouping: units.filter(\.isSelected).flatMap(\.manifests)) {
+            Deployment.Reference(kind: $0.identity.kind, name: $0.identity.name)
+        }.mapValues { $0.map(\.bytes) }
     }
 
     /// Returns a test of whether a unit is deployed differently in the other version, or reads a changed file there.

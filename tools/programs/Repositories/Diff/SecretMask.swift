@@ -11,26 +11,24 @@ struct SecretMask {
     /// Shorter values, such as `true` or `admin`, occur everywhere by chance.
     private static let bytesMin = 6
 
-    init(_ manifests: [Manifest]) {
-        for secret in manifests.filter({ $0.identity.kind.lowercased() == "secret" }).compactMap(\.content) {
-            for entry in secret.map("stringData").entries { add(Array((entry.value.scalarText ?? "").utf8)) }
-            for text in secret.map("data").entries.compactMap(\.value.scalarText) {
-                add(Base64.decode(text.filter { !$0.isWhitespace }) ?? Array(text.utf8))
+    init(_ secrets: [[UInt8]]) {
+        for secret in secrets where secret.count >= Self.bytesMin {
+            for form in [Base64.encode(secret)] + Self.lines(of: secret).flatMap(Self.forms) {
+                let bytes = Array(form.utf8)
+                values[bytes.prefix(Self.bytesMin), default: []].insert(bytes)
             }
         }
     }
 
-    private mutating func add(_ value: [UInt8]) {
-        guard value.count >= Self.bytesMin else { return }
-        // A copy of several lines can have another indentation.
-        let lines: [String] = value.textLines.map { String($0.trimmed) }.filter { $0.utf8.count >= Self.bytesMin }
-        var forms: [[UInt8]] = [Array(Base64.encode(value).utf8)]
-        for line in lines {
-            forms.append(Array(line.utf8))
-            forms.append(Array(Value.string(line).json.dropFirst().dropLast()))
-            forms.append(Array(PercentEncoding.encode(line).utf8))
-        }
-        for form in forms { values[form.prefix(Self.bytesMin), default: []].insert(form) }
+    /// A copy of several lines can have another indentation.
+    static func lines(of value: [UInt8]) -> [String] {
+        value.textLines.map { String($0.trimmed) }.filter { $0.utf8.count >= bytesMin }
+    }
+
+    /// Returns a line as it is, as in JSON, and as in a URL.
+    static func forms(of line: String) -> [String] {
+        let escaped = String(decoding: Value.string(line).json.dropFirst().dropLast(), as: UTF8.self)
+        return [line, escaped, PercentEncoding.encode(line)]
     }
 
     func masked(_ report: DiffReport) -> DiffReport {

@@ -15,6 +15,12 @@ struct UncomparedFiles {
         let new = ChangedFiles(in: current)
         let old = ChangedFiles(in: previous.repository)
         let reported = Set(report.omissions.map(\.file))
+        var readers: [Path: [Unit]] = [:]
+        var changeCounts: [Unit.ID: Int] = [:]
+        for file in files {
+            readers[file] = releases(reading: file)
+            for unit in readers[file] ?? [] { changeCounts[unit.id, default: 0] += 1 }
+        }
         return files.sorted { $0.description < $1.description }.compactMap { file in
             guard named.contains(where: { $0.contains(file) }), !options.settings.excludes(file),
                 !reported.contains(current.names[file])
@@ -22,9 +28,10 @@ struct UncomparedFiles {
             let uses: [ChangedFiles.Use] = [(new, file), (old, trees.previous(file))].filter { $0.1.exists }.map {
                 $0.0.use(of: $0.1.resolved)
             }
-            guard let reason = uses.contains(.reachesObject) ? doubt(about: file) : reason(uses.first, file) else {
-                return nil
-            }
+            let found: String? =
+                uses.contains(.reachesObject)
+                ? doubt(about: file, in: readers[file] ?? [], changeCounts) : self.reason(uses.first, file)
+            guard let reason = found else { return nil }
             return Omission(
                 version: file.exists ? .current : .previous, unit: current.names[file.parent],
                 file: current.names[file],
@@ -40,22 +47,34 @@ struct UncomparedFiles {
             "the changed file leads to no object (if nothing deploys it, exclude it in \(RepositorySettings.fileName))"
     }
 
-    /// A chart can have branches that no rendering has taken.
-    private func doubt(about file: Path) -> String? {
-        guard ChangedFiles.mayBeInput(file), options.permissions.permitsReading(file) else { return nil }
-        let includers: Set<Path> = current.graph.includers(of: [file])
+    /// Returns the rendered releases for which the file has changed.
+    private func releases(reading file: Path) -> [Unit] {
+        guard file.name != "NOTES.txt", options.permissions.permitsReading(file) else { return [] }
+        let includers: Set<Path> = Chart.leavesUnread(file) ? [] : current.graph.includers(of: [file])
         let users: [Unit] = current.units.filter {
             $0.isRendered
                 && ($0.chart != nil && includers.contains($0.file) || $0.release?.files.contains(file) == true)
         }
-        guard !users.isEmpty, !hasSameData(file) else { return nil }
-        let dependsOnCluster = "its effect may depend on the APIs or the objects of the cluster"
+        return users.isEmpty || hasSameData(file) ? [] : users
+    }
+
+    /// A chart can have branches that no rendering has taken.
+    ///
+    /// - Parameter changeCounts: The number of changed files of each release.
+    private func doubt(about file: Path, in users: [Unit], _ changeCounts: [Unit.ID: Int]) -> String? {
+        guard !users.isEmpty else { return nil }
+        let dependsOnCluster = "its effect may depend on the APIs, the objects or the releases of the cluster"
         if Self.readsCluster(file) { return dependsOnCluster }
-        guard users.allSatisfy({ $0.manifests.map(\.bytes) == previous.unit($0.id)?.manifests.map(\.bytes) }) else {
-            return nil
+        let isMetadata: Bool = (Chart.lockNames + [Chart.fileName]).contains(file.name)
+        let hasOwnEffect: Bool = users.contains { unit in
+            guard let earlier = previous.unit(unit.id) else { return !previous.trees.previous(file).exists }
+            let isOnlyChange: Bool =
+                changeCounts[unit.id] == 1 && earlier.deployment?.definition == unit.deployment?.definition
+            return (isOnlyChange || isMetadata) && unit.manifests.map(\.bytes) != earlier.manifests.map(\.bytes)
         }
+        guard !hasOwnEffect else { return nil }
         if users.contains(where: \.isFallback) {
-            return "it has no effect with the chart's defaults, and no deployment of the chart is known"
+            return "its effect may need other values than the defaults, and no deployment of the chart is known"
         }
         // The templates of remote charts and of dependencies are not searched.
         let isCertain: Bool = users.allSatisfy { unit in
@@ -66,7 +85,9 @@ struct UncomparedFiles {
     }
 
     private static func readsCluster(_ template: Path) -> Bool {
-        template.mentions(".Capabilities.APIVersions", "lookup \"")
+        template.mentions(
+            ".Capabilities.APIVersions", "lookup \"", "lookup $", "lookup .", "lookup (", ".IsUpgrade", ".IsInstall",
+            ".Release.Revision")
     }
 
     /// Whether only the comments or the formatting of a YAML file have changed.

@@ -61,6 +61,12 @@ struct UnitComparison {
     /// The earlier units that were rendered once more, by their indices.
     private var earlierRepetitions: [Int: Unit] = [:]
 
+    /// Where the objects of Flux and Argo CD have inline values.
+    private static let valuePaths: [String] = [
+        "spec.values", "spec.postBuild.substitute", "spec.source.helm", "spec.source.plugin", "spec.sources",
+        "spec.generators", "spec.templatePatch", "spec.template.spec",
+    ]
+
     init(_ current: Repository, _ previous: PreviousVersions, _ settings: RepositorySettings) {
         renderer = current.renderer
         self.previous = previous
@@ -209,6 +215,9 @@ struct UnitComparison {
                 }
             } else {
                 object.fields = check.validator.fields(of: ClusterCheck.withoutSOPS(manifest))
+                if hasUnrenderedValues(manifest.identity, in: unit) {
+                    object.fields = object.fields.map { Self.valuePaths.contains(where: $0.isWithin) ? $0.hidden : $0 }
+                }
             }
             // Without the separator between two documents, an object can have the data of a Secret.
             let isMerged: Bool = [manifest, earlier[entry]?.manifest].contains {
@@ -224,6 +233,16 @@ struct UnitComparison {
             change.objects.append(object)
         }
         return change
+    }
+
+    /// Only a complete rendering shows which values of a deployment reach a Secret.
+    private func hasUnrenderedValues(_ object: ObjectIdentity, in unit: Unit) -> Bool {
+        guard Deployments.kinds.contains(object.qualifiedKind) else { return false }
+        let below: [Unit] = new.byID.values.filter { $0.ancestors.contains(unit.id) }
+        let title = "\(object.kind) \(object.name)"
+        let own = Set(below.filter { $0.deployment?.title.utf8.elementsEqual(title.utf8) == true }.map(\.id))
+        return own.isEmpty
+            || below.contains { !own.isDisjoint(with: $0.ancestors + [$0.id]) && !($0.isRendered && $0.notes.isEmpty) }
     }
 
     /// Charts generate passwords and certificates, which are no part of the change.

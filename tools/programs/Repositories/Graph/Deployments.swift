@@ -80,6 +80,11 @@ struct Deployments {
         }
     }
 
+    /// Returns the specs of the GitRepositories of a name.
+    func specs(ofRepository name: String) -> [ValueMap] {
+        repositories.filter { $0.text("metadata", "name") == name }.map { $0.map("spec") }
+    }
+
     /// Whether a source is this repository.
     func owns(_ source: Source) -> Bool { own.contains(source) || Set(answers(about: source)) == [true] }
 

@@ -234,6 +234,8 @@ extension Renderer {
         }
         guard !dependency.text("repository").isEmpty else { return false }
         guard let version = chart.version(of: dependency) else {
+            // Only a download needs the lock, and `helm dependency build` rejects it too.
+            guard permissions.renderersMayDownload else { return false }
             let message = "the lock file has no matching version of \(name)"
             let remedy = "run `helm dependency update`"
             throw Broken(findings: [.error(.buildFailed, file: file, line: chart.line(of: name), message, remedy)])

@@ -8,6 +8,7 @@ extension Renderer {
 
     func renderKustomization(_ unit: inout Unit, on stage: Stage) async throws {
         let all: [Kustomization] = unit.kustomizations
+        let isIncomplete: Bool = unit.notes.contains(where: \.isSkipped)
         for kustomization in all {
             let file: String = names[kustomization.isGenerated ? unit.file : kustomization.file]
             unit.notes += kustomization.omissions.map {
@@ -30,6 +31,9 @@ extension Renderer {
         let output: [UInt8]
         do { output = try await build(all, on: stage) } catch let message as ToolMessage {
             try rejectMissingPaths(in: all) { message.has($0.path.name) }
+            if isIncomplete, all[0].isGenerated || all[0].isEdited && message.cause == .missingPart {
+                throw Withheld(message, remedy: "it may need the parts that are left out")
+            }
             throw failure(message, of: all)
         }
         // Under the name of the kustomization, an incomplete object would pass for one.

@@ -93,15 +93,27 @@ struct Kustomization: Sendable {
             switch entry.value {
             case .list(let list):
                 // An image or a number of replicas replaces the entry of its name.
-                let names: [Value?] = list.map { $0.asMap?["name"] }.filter { $0 != nil }
-                let kept: [Value] = (content[entry.key]?.asList ?? []).filter { !names.contains($0.asMap?["name"]) }
-                let added: [Value] = list.compactMap { result.allowed($0, of: entry.key, line: 1) }
-                result.content[entry.key] = .list(kept + added.filter { $0.asString == nil || !kept.contains($0) })
+                var items: [Value] = content[entry.key]?.asList ?? []
+                for item in list.compactMap({ result.allowed($0, of: entry.key, line: 1) }) {
+                    if let name = item.asMap?["name"],
+                        let index = items.firstIndex(where: { $0.asMap?["name"] == name })
+                    {
+                        items[index] = item
+                    } else if item.asString == nil || !items.contains(item) {
+                        items.append(item)
+                    }
+                }
+                result.content[entry.key] = .list(items)
             case .map(let map): for member in map.entries { result.content[at: entry.key, member.key] = member.value }
             default: result.content[entry.key] = entry.value
             }
         }
         return result
+    }
+
+    /// Returns an entry of `images`, or an empty one.
+    func image(named name: String) -> ValueMap {
+        content.maps("images").first { $0.text("name") == name } ?? ValueMap()
     }
 
     /// Returns this kustomization, followed by those that it includes.

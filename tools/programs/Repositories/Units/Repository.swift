@@ -199,14 +199,7 @@ struct Repository {
     /// Returns what replaces the entries of a template, or of a YAML file that is too broken to show objects.
     private func noteAboutSyntax(of file: InputFile, _ entries: [ManifestReader.Entry]) -> Verdict? {
         // The reader has reported files that cannot be read, so the reads below fail only for large ones.
-        for case .failure(let problem) in entries {
-            guard case .syntax = problem.cause else { continue }
-            guard let bytes = try? Path(resolving: file.path).read(), TemplateText.explainsSyntaxError(in: bytes)
-            else { return nil }
-            return .notRendered(
-                file: file.name, line: problem.origin.line ?? 1, "the file is a template",
-                remedy: "pipe its rendered form into this command")
-        }
+        if let note = Verdict.template(file, entries) { return note }
         let path = Path(resolving: file.path)
         guard entries.isEmpty, path.isYAML, !ValuesFiles.has(path),
             let bytes = (try? Files.read(file.path, bytesMax: Self.otherFileBytesMax)).map(Documents.utf8)

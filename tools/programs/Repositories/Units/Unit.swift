@@ -133,6 +133,19 @@ extension Verdict {
             Finding(rule: .notRendered, severity: .warning, line: line, message: message, suggestion: remedy))
     }
 
+    /// Returns nil unless the file has a syntax error because it is a template.
+    static func template(_ file: InputFile, _ entries: [ManifestReader.Entry]) -> Verdict? {
+        for case .failure(let problem) in entries {
+            guard case .syntax = problem.cause else { continue }
+            guard let bytes = try? Path(resolving: file.path).read(), TemplateText.explainsSyntaxError(in: bytes)
+            else { return nil }
+            return .notRendered(
+                file: file.name, line: problem.origin.line ?? 1, "the file is a template",
+                remedy: "pipe its rendered form into this command")
+        }
+        return nil
+    }
+
     static func error(_ rule: Rule, file: String, line: Int, _ message: String, _ suggestion: String? = nil) -> Verdict
     {
         Verdict(file: file, Finding(rule: rule, severity: .error, line: line, message: message, suggestion: suggestion))

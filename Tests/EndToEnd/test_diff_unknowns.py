@@ -1,0 +1,125 @@
+"""What martlet diff and martlet validate cannot know is not rejected, not passed over, and not printed."""
+
+import json
+
+import pytest
+
+from changes import OWN_SOURCE, URL, Change, custom, deployment, flux
+from repositories import Repository, chart, manifest, needs_renderers, service
+
+pytestmark = needs_renderers
+
+
+def release(**spec):
+    return custom("HelmRelease", "web", chart={"spec": {"chart": "web", "sourceRef": OWN_SOURCE}}, **spec)
+
+
+def application(**source):
+    return custom("Application", "web", source={"repoURL": URL, "path": "web", **source})
+
+
+def found(home, files):
+    return [line for line in Repository(home, files).findings(".") if "missing-schema" not in line]
+
+
+@pytest.mark.parametrize(
+    "deployer",
+    [
+        release(values={"key": "PLANTED", "other": "visible"}),
+        application(helm={"values": "key: PLANTED\nother: visible"}),
+        application(helm={"parameters": [{"name": "key", "value": "PLANTED"}], "values": "other: visible"}),
+        application(chart="visible", helm={"values": "key: PLANTED"}),
+        release(values={"other": "PLANTED"}, valuesFrom=[{"kind": "ConfigMap", "name": "visible"}]),
+    ],
+)
+def test_a_value_that_may_be_part_of_a_secret_is_hidden(tmp_path, deployer):
+    old = chart("web", a=manifest("Secret", "a", "stringData: {url: 'db://a:{{ .Values.key }}@db'}"))
+    output = Change(tmp_path, old, {"cluster/web.yaml": deployer}).diff().stdout
+    assert "visible" in output and "PLANTED" not in output
+
+
+def test_the_inputs_of_an_unchanged_secret_generator_are_hidden(tmp_path):
+    generator = {"name": "a", "literals": ["a='PLANTED1'"], "envs": ["env"], "files": ["c=file"]}
+    old = {"a/kustomization.yaml": json.dumps({"secretGenerator": [generator]}), "a/env": "b=PLANTED2"}
+    copy = manifest("ConfigMap", "a", "data: {a: PLANTED1 PLANTED2 PLANTED3}")
+    output = Change(tmp_path, {**old, "a/file": "PLANTED3"}, {"b/map.yaml": copy}).diff().stdout
+    assert "(hidden) (hidden) (hidden)" in output
+
+
+@pytest.mark.parametrize(
+    "deployer",
+    [flux("web", "web", images=[{"name": "web", "newTag": "2"}]), application(kustomize={"images": ["web=*:2"]})],
+)
+def test_an_image_keeps_the_name_from_its_kustomization(tmp_path, deployer):
+    top = "resources: [web.yaml]\nimages: [{name: web, newName: %s, digest: 'sha256:1'}]"
+    old = {"cluster/web.yaml": deployer, "web/web.yaml": deployment(), "web/kustomization.yaml": top % "old"}
+    change = Change(tmp_path, old, {"web/kustomization.yaml": top % "new"})
+    assert len(change.objects()) == 1 and list(change.new_values().values()) == ["new:2"]
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        "patches: [{target: {kind: ConfigMap}, patch: '- {op: add, path: /data/A, value: %s}'}]",
+        "patches: [{patch: '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {A: %s}}'}]",
+        "configMapGenerator: [{name: a, behavior: merge, literals: [A=%s]}]",
+    ],
+)
+def test_variables_that_another_unit_edits_are_unknown(tmp_path, edit):
+    top = "resources: [a.yaml]\n" + edit
+    old = {
+        "cluster/web.yaml": flux("web", "web", postBuild={"substituteFrom": [{"kind": "ConfigMap", "name": "a"}]}),
+        "settings/a.yaml": manifest("ConfigMap", "a", "data: {B: b}"),
+        "settings/kustomization.yaml": top % "old",
+        "web/web.yaml": deployment("{name: web, image: '${A}'}"),
+    }
+    change = Change(tmp_path, old, {"settings/kustomization.yaml": top % "new"})
+    assert change.objects() == ["changed ConfigMap a: data.A"] and change.uncompared() == ["cluster/web.yaml"]
+    assert change.run(".").returncode == 0
+
+
+@pytest.mark.parametrize("names", [["templates/a.yaml"], ["a.conf"], ["a.conf", "values.yaml"]])
+def test_a_change_behind_a_branch_for_upgrades_is_named(tmp_path, names):
+    data = 'data:\n  a: {{ .Values.a }}\n{{ if .Release.IsUpgrade }}  old: {{ .Files.Get "a.conf" }}{{ end }}'
+    old = {**chart("web", "a: old", a=manifest("ConfigMap", "a", data)), "web/a.conf": "old", "a.yaml": release()}
+    edits = {f"web/{name}": old[f"web/{name}"].replace("old", "new") for name in names}
+    change = Change(tmp_path, old, {**edits, "web/README.md": "new"})
+    assert len(change.objects()) == len(names) - 1 and change.uncompared() == sorted(edits)
+
+
+def test_a_file_next_to_jsonnet_names_its_application(tmp_path):
+    change = Change(tmp_path, {"a.yaml": application(), "web/a.jsonnet": "{}", "web/a.conf": "a"}, {"web/a.conf": "b"})
+    assert change.objects() == [] and "a.yaml" in change.uncompared()
+
+
+def test_a_hook_does_not_fail_a_post_renderer(tmp_path):
+    hook = manifest("ConfigMap", "a-", "  annotations: {helm.sh/hook: pre-install}").replace("name:", "generateName:")
+    patch = {"target": {"kind": "Service"}, "patch": "- {op: replace, path: /spec/ports/0/port, value: 80}"}
+    files = chart("web", a=hook, b=service(port=80000))
+    files["a.yaml"] = release(postRenderers=[{"kustomize": {"patches": [patch]}}])
+    assert found(tmp_path, files) == ["a.yaml:1 not-rendered?"]
+
+
+@pytest.mark.parametrize(
+    ("source", "spec", "rules"),
+    [
+        ({"ignore": "/web/examples/"}, {}, set()),
+        ({"sparseCheckout": ["web/live"]}, {}, {"not-rendered?"}),
+        ({}, {"later": True}, {"not-rendered?"}),
+        ({}, {}, {"build-failed"}),
+    ],
+)
+def test_files_that_flux_may_not_get_cause_no_error(tmp_path, source, spec, rules):
+    files = {
+        "cluster/source.yaml": custom("GitRepository", "own", url=URL, **source),
+        "cluster/web.yaml": flux("web", "web", targetNamespace="a", **spec),
+        "web/live/a.yaml": service(),
+        "web/examples/a.yaml": service(),
+    }
+    assert {line.split()[1] for line in found(tmp_path, files)} == rules
+
+
+@pytest.mark.parametrize("source", [{}, {"chart": "a", "helm": {"values": "a: [${A}]"}}])
+def test_what_another_tool_may_complete_is_only_not_rendered(tmp_path, source):
+    files = {"a.yaml": application(**source), "web/a.yaml": service(), "web/b.yaml": service("b") + "{{ end }}\n"}
+    assert {line.split()[1] for line in found(tmp_path, files)} == {"not-rendered?"}

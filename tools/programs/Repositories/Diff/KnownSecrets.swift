@@ -1,0 +1,76 @@
+import Encodings
+import Manifests
+import Wire
+
+/// Collects the values that a diff must not print.
+enum KnownSecrets {
+    static func values(in search: DeploymentSearch) -> [[UInt8]] {
+        let units: [Unit] = search.units
+        var found: [[UInt8]] = search.written.all(ofKind: "Secret").flatMap(data)
+        var seen: Set<Path> = []
+        for unit in units {
+            found += unit.kustomizations.filter { seen.insert($0.file).inserted }.flatMap(generatorInputs)
+            let own: [[UInt8]] = unit.manifests.flatMap(data)
+            guard !own.isEmpty else { continue }
+            // A template can put a password into a URL or a configuration file.
+            let texts: [String] = own.map { String(decoding: $0, as: UTF8.self) }
+            let chain: [Unit] = units.filter { unit.ancestors.contains($0.id) } + [unit]
+            let parts: [String] = chain.flatMap(givenValues).filter { value in
+                let forms: [String] = SecretMask.forms(of: value) + [Base64.encode(Array(value.utf8))]
+                return texts.contains { text in forms.contains { text.contains($0) } }
+            }
+            found += own + parts.map { Array($0.utf8) }
+        }
+        return found
+    }
+
+    private static func data(of manifest: Manifest) -> [[UInt8]] {
+        guard manifest.identity.kind.lowercased() == "secret", let secret = manifest.content else { return [] }
+        let decoded: [[UInt8]] = secret.map("data").entries.compactMap(\.value.scalarText).map { text in
+            Base64.decode(text.filter { !$0.isWhitespace }) ?? Array(text.utf8)
+        }
+        return decoded + secret.map("stringData").entries.compactMap(\.value.scalarText).map { Array($0.utf8) }
+    }
+
+    /// An unchanged kustomization is not rendered. A file that cannot be read gives no Secret.
+    private static func generatorInputs(of kustomization: Kustomization) -> [[UInt8]] {
+        func value(_ pair: String) -> String { String(pair.split(separator: "=", maxSplits: 1).last ?? "") }
+        func content(_ name: String) -> [UInt8] {
+            let file: Path = kustomization.directory.appending(name)
+            return kustomization.inputs.contains(file) && file.isFile ? (try? file.read()) ?? [] : []
+        }
+        return kustomization.content.maps("secretGenerator").flatMap { generator -> [[UInt8]] in
+            let lines: [String] = (generator.texts("envs") + [generator.text("env")]).flatMap { content($0).textLines }
+            let pairs: [String] = generator.texts("literals") + lines.filter { !$0.hasPrefix("#") }
+            let unquoted: [[UInt8]] = pairs.map { pair in
+                Array(value(pair).drop { "\"'".contains($0) }.dropLast { "\"'".contains($0) }.utf8)
+            }
+            return unquoted + generator.texts("files").map { content(value($0)) }
+        }
+    }
+
+    /// Returns the lines of the values and variables that a unit is rendered with, without a chart's defaults.
+    private static func givenValues(of unit: Unit) -> [String] {
+        var texts: [String] = unit.deployment?.variables?.values.map(\.value) ?? []
+        if let release = unit.release, unit.isRendered {
+            for bytes in release.inlineValues + release.values.compactMap({ try? $0.read() }) {
+                texts += ((try? ConfigurationFile(bytes))?.maps ?? []).flatMap { scalars(in: .map($0)) }
+            }
+            for parameter in release.parameters {
+                switch parameter {
+                case .typed(_, let text), .string(_, let text), .literal(_, let text): texts.append(text)
+                case .file: break
+                }
+            }
+        }
+        return texts.flatMap { SecretMask.lines(of: Array($0.utf8)) }
+    }
+
+    private static func scalars(in value: Value) -> [String] {
+        switch value {
+        case .list(let list): list.flatMap(scalars)
+        case .map(let map): map.entries.flatMap { scalars(in: $0.value) }
+        default: value.scalarText.map { [$0] } ?? []
+        }
+    }
+}
