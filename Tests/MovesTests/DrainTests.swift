@@ -1,3 +1,4 @@
+@testable import Controllers
 import Kubernetes
 @testable import Moves
 @testable import Scheduler
