@@ -151,7 +151,8 @@ def test_a_remote_chart_is_downloaded_once_and_then_works_offline(tmp_path):
 
 
 @needs_landlock
-def test_a_chart_from_an_oci_registry_is_checked(tmp_path):
+@pytest.mark.parametrize(("key", "tag"), [("digest", ""), ("tag", "1.0.0@")])
+def test_a_chart_from_an_oci_registry_is_checked(tmp_path, key, tag):
     def store(directory, media_type, content):
         digest = "sha256:" + hashlib.sha256(content).hexdigest()
         write(tmp_path / "site/v2/web" / directory, {digest: content})
@@ -161,7 +162,7 @@ def test_a_chart_from_an_oci_registry_is_checked(tmp_path):
     layer = store("blobs", "application/vnd.cncf.helm.chart.content.v1.tar+gzip", archive(chart("web")))
     image = store("manifests", "", json.dumps({"schemaVersion": 2, "config": config, "layers": [layer]}).encode())
     with serving(tmp_path / "site") as (url, _):
-        spec = {"url": url.replace("http", "oci") + "/web", "insecure": True, "ref": {"digest": image["digest"]}}
+        spec = {"url": url.replace("http", "oci") + "/web", "insecure": True, "ref": {key: tag + image["digest"]}}
         release = custom("HelmRelease", "web", chartRef={"kind": "OCIRepository", "name": "a"}, values={"port": 80000})
         repository = Repository(tmp_path, {"source.yaml": custom("OCIRepository", "a", **spec), "web.yaml": release})
         assert found(repository, "--allow-network") == ["web.yaml:1 invalid-value"]
@@ -175,6 +176,7 @@ def test_a_dependency_has_the_version_of_its_lock(tmp_path):
         old = {
             "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n" + dependency % "^1.0.0",
             "shop/Chart.lock": dependency % "1.0.0",
+            ".gitignore": "*.tgz",
             "shop/charts/web-1.0.0.tgz": archive(WEB_VERSIONS["1.0.0"]),
         }
         change = Change(tmp_path, old, {"shop/Chart.lock": dependency % "1.1.0"})

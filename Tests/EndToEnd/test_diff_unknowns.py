@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from changes import OWN_SOURCE, URL, Change, custom, deployment, flux
+from changes import OWN_SOURCE, URL, Change, archive, custom, deployment, flux
 from repositories import Repository, chart, manifest, needs_renderers, service
 
 pytestmark = needs_renderers
@@ -33,9 +33,67 @@ def found(home, files):
     ],
 )
 def test_a_value_that_may_be_part_of_a_secret_is_hidden(tmp_path, deployer):
-    old = chart("web", a=manifest("Secret", "a", "stringData: {url: 'db://a:{{ .Values.key }}@db'}"))
-    output = Change(tmp_path, old, {"cluster/web.yaml": deployer}).diff().stdout
-    assert "visible" in output and "PLANTED" not in output
+    secret = manifest("Secret", "a", """stringData: {a: '{{ print "a:" .Values.key | sha256sum }}'}""")
+    old = chart("web", a=secret)
+    output = Change(tmp_path / "added", old, {"cluster/web.yaml": deployer}).diff().stdout
+    assert "spec." in output and "PLANTED" not in output
+    old["cluster/web.yaml"] = deployer.replace("PLANTED", "PLANTED0")
+    output = Change(tmp_path / "changed", old, {"cluster/web.yaml": deployer}).diff().stdout
+    assert "spec." in output and "PLANTED" not in output
+
+
+def test_the_values_of_a_release_without_secrets_are_shown(tmp_path):
+    change = Change(tmp_path, {**chart("web"), "a.yaml": release()}, {"a.yaml": release(values={"port": 81})})
+    assert change.objects() and change.new_values()["spec.values.port"] == 81
+
+
+def test_a_config_map_with_unrendered_values_shows_only_paths(tmp_path):
+    spec = {"chartRef": {"kind": "OCIRepository", "name": "a"}, "valuesFrom": [{"kind": "ConfigMap", "name": "a"}]}
+    old = {
+        "a/kustomization.yaml": "resources: [a.yaml]\nconfigMapGenerator: [{name: a, files: [values.yaml]}]",
+        "a/a.yaml": custom("HelmRelease", "a", **spec),
+        "a/values.yaml": "a: 1\nb: PLANTED\n",
+    }
+    output = Change(tmp_path, old, {"a/values.yaml": "a: 2\nb: PLANTED\n"}).diff().stdout
+    assert 'data["values.yaml"]' in output and "PLANTED" not in output
+
+
+@pytest.mark.parametrize("text", ["a: PLANTED\nb: 1.25.3", '{"a": ["PLANTED"]}', "A='PLANTED'", "db://a:PLANTED@db"])
+def test_a_copy_of_a_setting_in_a_secret_is_hidden(tmp_path, text):
+    old = {"a.yaml": manifest("Secret", "a", f"stringData: {json.dumps({'a': text})}")}
+    copy = manifest("ConfigMap", "a", "data: {a: 'PLANTED 1.25.3 db://a:other@db db://a:$(A)@db'}")
+    assert "(hidden) 1.25.3 db://a:(hidden)@db db://a:$(A)@db" in Change(tmp_path, old, {"b.yaml": copy}).diff().stdout
+
+
+@pytest.mark.parametrize(
+    "live", [flux("live", "web", sourceRef={"kind": "OCIRepository", "name": "a"}), application(targetRevision="v1")]
+)
+def test_a_deployment_that_gets_a_change_later_is_named(tmp_path, live):
+    old = {
+        "cluster/live.yaml": live,
+        "cluster/test.yaml": flux("test", "web", images=[{"name": "web", "newTag": "test"}]),
+        "web/kustomization.yaml": "resources: [../base]",
+        "base/kustomization.yaml": "resources: [web.yaml]",
+        "base/web.yaml": deployment(),
+    }
+    change = Change(tmp_path, old, {"base/web.yaml": deployment().replace("web:1", "web:2")})
+    assert change.objects() == [] and change.uncompared() == ["cluster/live.yaml"]
+
+
+def test_a_post_renderer_may_patch_what_only_the_cluster_gets(tmp_path):
+    files = chart("web", a=service(), b='{{ if .Capabilities.APIVersions.Has "a/v1" }}\n' + service("b") + "{{ end }}")
+    files["a.yaml"] = release(postRenderers=[{"kustomize": {"patches": [{"patch": service("b")}]}}])
+    assert {line.split()[1] for line in found(tmp_path, files)} == {"not-rendered?"}
+
+
+def test_a_committed_archive_is_rendered_despite_the_lock(tmp_path):
+    dependency = "dependencies: [{name: web, repository: 'https://example.com', version: %s}]"
+    old = {
+        "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n" + dependency % "1.x",
+        "shop/Chart.lock": dependency % "1.1.0",
+        "shop/charts/web-1.0.0.tgz": archive(chart("web")),
+    }
+    assert "changed Service" in Change(tmp_path, old, {"shop/values.yaml": "web: {port: 81}"}).objects()[0]
 
 
 def test_the_inputs_of_an_unchanged_secret_generator_are_hidden(tmp_path):

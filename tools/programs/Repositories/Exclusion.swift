@@ -40,3 +40,14 @@ extension Exclusion {
         if paths.isEmpty { return nil }
     }
 }
+
+extension Exclusion {
+    /// Whether a `.gitignore` above a path has a pattern for it.
+    static func gitIgnores(_ path: Path, _ permissions: Permissions) -> Bool {
+        let isDirectory: Bool = path.isDirectory && !path.isLink
+        return path.parent.lineage.contains { directory in
+            Exclusion(patternsIn: directory.appending(".gitignore"), permissions)?
+                .covers(path, isDirectory: isDirectory) == true
+        }
+    }
+}

@@ -87,6 +87,10 @@ struct DeployedSource {
         let path: Path = deployments.root.appending("./\(text)")
         if origin.map(deployments.owns) != true {
             leaveOut("its source is " + (origin == nil ? "an artifact" : "another revision or repository"), at: field)
+            // An artifact can be built from this checkout, and another revision gets its changes later.
+            if origin.map(deployments.isForeign) != true, permissions.permitsReading(path), path.isDirectory {
+                deployment.inputs.append(path.resolved)
+            }
         } else if Placeholder.isIn(text) || !permissions.permitsReading(path) || path.isInEmptySubmodule {
             leaveOut("\(text) is not a path of this checkout", at: field)
         } else if path.isDirectory {

@@ -19,9 +19,20 @@ enum KnownSecrets {
                 let forms: [String] = SecretMask.forms(of: value) + [Base64.encode(Array(value.utf8))]
                 return texts.contains { text in forms.contains { text.contains($0) } }
             }
-            found += own + parts.map { Array($0.utf8) }
+            found += own + parts.filter { !RemoteChart.isExact($0) }.map { Array($0.utf8) }
         }
-        return found
+        return found + Set(found).flatMap { settings(in: $0) }
+    }
+
+    /// Returns the passwords of URLs, and the values in YAML, JSON and `KEY=VALUE` lines, other than versions.
+    private static func settings(in secret: [UInt8]) -> [[UInt8]] {
+        var texts: [String] = ((try? ConfigurationFile(secret))?.maps ?? []).flatMap { scalars(in: .map($0)) }
+        for line in SecretMask.lines(of: secret) {
+            let value: Substring = line.drop { $0 != "=" }.dropFirst()
+            texts.append(String(value.drop { " \"'".contains($0) }.dropLast { "\"'".contains($0) }))
+        }
+        let passwords: [[UInt8]] = SecretMask.passwordsOfURLs(in: secret).map { Array(secret[$0]) }
+        return passwords + texts.filter { !RemoteChart.isExact($0) }.map { Array($0.utf8) }
     }
 
     private static func data(of manifest: Manifest) -> [[UInt8]] {

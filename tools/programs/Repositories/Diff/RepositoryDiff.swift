@@ -71,10 +71,10 @@ package struct RepositoryDiff {
         let changed: [Path] = trees.changedPaths()
         // Within a part of a repository, a unit can depend on a changed file outside of both trees.
         let isWhole: Bool = options.permissions.roots.contains(trees.current)
-        let (current, previous, mask) = try await versions(isWhole ? changed : nil, without: catalogs)
+        let (current, previous, values, mask) = try await versions(isWhole ? changed : nil, without: catalogs)
         RepositoryCheck.warnIfUnconfined(current, options)
         let report: DiffReport = try await RepositoryCheck.using(current, previous, sources, options) { check in
-            var comparison = UnitComparison(current, previous, options.settings)
+            var comparison = UnitComparison(current, previous, values, options.settings)
             return try await comparison.report(&check)
         }
         let files: [Omission] = UncomparedFiles(current: current, previous: previous, options: options)
@@ -84,7 +84,7 @@ package struct RepositoryDiff {
 
     /// Renders the units that depend on the changed paths.
     private func versions(_ changed: [Path]?, without catalogs: [String]) async throws -> (
-        Repository, PreviousVersions, SecretMask
+        Repository, PreviousVersions, UnitComparison.Values, SecretMask
     ) {
         var new: RepositoryCheck.Options = options
         new.changed = changed?.map(\.description)
@@ -112,7 +112,8 @@ package struct RepositoryDiff {
         try current.adopt(after)
         try previous.adopt(before)
         let mask = SecretMask(KnownSecrets.values(in: before) + KnownSecrets.values(in: after))
-        return (current, PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace), mask)
+        let earlier = PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace)
+        return (current, earlier, (old: DeployedValues(in: before), new: DeployedValues(in: after)), mask)
     }
 
     private static func objects(of units: [Unit]) -> [Deployment.Reference: [[UInt8]]] {

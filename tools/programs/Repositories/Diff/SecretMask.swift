@@ -31,8 +31,24 @@ struct SecretMask {
         return [line, escaped, PercentEncoding.encode(line)]
     }
 
+    /// A reference to a variable, such as `$(PASSWORD)`, is no password.
+    static func passwordsOfURLs(in bytes: [UInt8]) -> [Range<Int>] {
+        let delimiters: [UInt8] = Array("/\"".utf8)
+        var found: [Range<Int>] = []
+        for index in bytes.indices where bytes[index] == UInt8(ascii: ":") && bytes[index...].starts(with: "://".utf8) {
+            let authority: ArraySlice<UInt8> = bytes[index...].dropFirst(3).prefix {
+                $0 > 0x20 && !delimiters.contains($0)
+            }
+            guard let end = authority.lastIndex(of: UInt8(ascii: "@")),
+                let colon = authority[..<end].firstIndex(of: UInt8(ascii: ":")), colon + 1 < end,
+                !authority[colon...].starts(with: ":$(".utf8), !authority[colon...].starts(with: ":${".utf8)
+            else { continue }
+            found.append((colon + 1)..<end)
+        }
+        return found
+    }
+
     func masked(_ report: DiffReport) -> DiffReport {
-        guard !values.isEmpty else { return report }
         let units: [UnitChange] = report.units.map {
             UnitChange(
                 title: masked(text: $0.title), previousTitles: $0.previousTitles.map(masked(text:)),
@@ -89,6 +105,9 @@ struct SecretMask {
                 hiddenEnd = max(hiddenEnd, index + value.count)
             }
             if index >= hiddenEnd { result.append(bytes[index]) }
+        }
+        for range in Self.passwordsOfURLs(in: result).reversed() {
+            result.replaceSubrange(range, with: "(hidden)".utf8)
         }
         return String(decoding: result, as: UTF8.self)
     }

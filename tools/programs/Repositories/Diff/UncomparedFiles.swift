@@ -64,7 +64,7 @@ struct UncomparedFiles {
     private func doubt(about file: Path, in users: [Unit], _ changeCounts: [Unit.ID: Int]) -> String? {
         guard !users.isEmpty else { return nil }
         let dependsOnCluster = "its effect may depend on the APIs, the objects or the releases of the cluster"
-        if Self.readsCluster(file) { return dependsOnCluster }
+        if Chart.readsCluster(file) { return dependsOnCluster }
         let isMetadata: Bool = (Chart.lockNames + [Chart.fileName]).contains(file.name)
         let hasOwnEffect: Bool = users.contains { unit in
             guard let earlier = previous.unit(unit.id) else { return !previous.trees.previous(file).exists }
@@ -76,18 +76,7 @@ struct UncomparedFiles {
         if users.contains(where: \.isFallback) {
             return "its effect may need other values than the defaults, and no deployment of the chart is known"
         }
-        // The templates of remote charts and of dependencies are not searched.
-        let isCertain: Bool = users.allSatisfy { unit in
-            unit.chart.map { $0.dependencies.isEmpty && !$0.directory.allFiles.contains(where: Self.readsCluster) }
-                ?? false
-        }
-        return isCertain ? nil : dependsOnCluster
-    }
-
-    private static func readsCluster(_ template: Path) -> Bool {
-        template.mentions(
-            ".Capabilities.APIVersions", "lookup \"", "lookup $", "lookup .", "lookup (", ".IsUpgrade", ".IsInstall",
-            ".Release.Revision")
+        return users.contains { $0.chart?.mayReadCluster != false } ? dependsOnCluster : nil
     }
 
     /// Whether only the comments or the formatting of a YAML file have changed.
@@ -103,11 +92,9 @@ struct UncomparedFiles {
     /// What git ignores is no part of a change, unless the earlier version has it.
     private func newFiles(at path: Path) -> [Path] {
         let isDirectory: Bool = path.isDirectory && !path.isLink
-        let isIgnored: Bool = path.parent.lineage.contains { directory in
-            Exclusion(patternsIn: directory.appending(".gitignore"), options.permissions)?
-                .covers(path, isDirectory: isDirectory) == true
+        if Exclusion.gitIgnores(path, options.permissions) || path.name == ".git" || path == previous.trees.previous {
+            return []
         }
-        if isIgnored || path.name == ".git" || path == previous.trees.previous { return [] }
         return isDirectory ? path.entries.flatMap(newFiles) : [path]
     }
 }

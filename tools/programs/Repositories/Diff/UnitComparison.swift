@@ -50,6 +50,9 @@ struct UnitComparison {
         func name(_ file: String) -> String { names[Path(resolving: file)] }
     }
 
+    typealias Values = (old: DeployedValues, new: DeployedValues)
+
+    private let values: Values
     private let renderer: Renderer
     private let previous: PreviousVersions
     private let settings: RepositorySettings
@@ -61,13 +64,8 @@ struct UnitComparison {
     /// The earlier units that were rendered once more, by their indices.
     private var earlierRepetitions: [Int: Unit] = [:]
 
-    /// Where the objects of Flux and Argo CD have inline values.
-    private static let valuePaths: [String] = [
-        "spec.values", "spec.postBuild.substitute", "spec.source.helm", "spec.source.plugin", "spec.sources",
-        "spec.generators", "spec.templatePatch", "spec.template.spec",
-    ]
-
-    init(_ current: Repository, _ previous: PreviousVersions, _ settings: RepositorySettings) {
+    init(_ current: Repository, _ previous: PreviousVersions, _ values: Values, _ settings: RepositorySettings) {
+        self.values = values
         renderer = current.renderer
         self.previous = previous
         self.settings = settings
@@ -215,9 +213,11 @@ struct UnitComparison {
                 }
             } else {
                 object.fields = check.validator.fields(of: ClusterCheck.withoutSOPS(manifest))
-                if hasUnrenderedValues(manifest.identity, in: unit) {
-                    object.fields = object.fields.map { Self.valuePaths.contains(where: $0.isWithin) ? $0.hidden : $0 }
-                }
+            }
+            object.fields = values.new.hiding(object.fields, of: manifest.identity, in: unit)
+            if let before = earlier[entry] {
+                object.fields = values.old.hiding(
+                    object.fields, of: before.manifest.identity, in: old.units[before.position.unit])
             }
             // Without the separator between two documents, an object can have the data of a Secret.
             let isMerged: Bool = [manifest, earlier[entry]?.manifest].contains {
@@ -233,16 +233,6 @@ struct UnitComparison {
             change.objects.append(object)
         }
         return change
-    }
-
-    /// Only a complete rendering shows which values of a deployment reach a Secret.
-    private func hasUnrenderedValues(_ object: ObjectIdentity, in unit: Unit) -> Bool {
-        guard Deployments.kinds.contains(object.qualifiedKind) else { return false }
-        let below: [Unit] = new.byID.values.filter { $0.ancestors.contains(unit.id) }
-        let title = "\(object.kind) \(object.name)"
-        let own = Set(below.filter { $0.deployment?.title.utf8.elementsEqual(title.utf8) == true }.map(\.id))
-        return own.isEmpty
-            || below.contains { !own.isDisjoint(with: $0.ancestors + [$0.id]) && !($0.isRendered && $0.notes.isEmpty) }
     }
 
     /// Charts generate passwords and certificates, which are no part of the change.

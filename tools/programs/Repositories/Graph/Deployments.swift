@@ -90,12 +90,20 @@ struct Deployments {
 
     /// Says for each URL of a source whether it is that of this repository, or nil if it may be.
     private func answers(about source: Source) -> [Bool?] {
-        let places: [(url: String, revision: String)] =
-            switch source {
-            case .url(let url, let revision): [(url, revision)]
-            case .flux(let name): repositories.filter { $0.text("metadata", "name") == name }.map(Self.place)
-            }
-        return places.map { remotes.follows($0.revision) ? remotes.has($0.url) : false }
+        places(of: source).map { remotes.follows($0.revision) ? remotes.has($0.url) : false }
+    }
+
+    /// Whether a source is known to be another repository, and not only another revision.
+    func isForeign(_ source: Source) -> Bool {
+        let urls: [String] = places(of: source).map(\.url)
+        return !urls.isEmpty && urls.allSatisfy { remotes.has($0) == false }
+    }
+
+    private func places(of source: Source) -> [(url: String, revision: String)] {
+        switch source {
+        case .url(let url, let revision): [(url, revision)]
+        case .flux(let name): repositories.filter { $0.text("metadata", "name") == name }.map(Self.place)
+        }
     }
 
     /// Returns the paths that an object deploys from this repository, and those of others that exist here too.

@@ -32,6 +32,7 @@ struct Selection {
                 || unit.files.contains { has(Path(resolving: $0.path)) }
         }
         if unit.isUnavailable {
+            if affected.contains(where: { file in unit.inputs.contains { $0.contains(file) } }) { return true }
             return changed.contains { path in
                 (!path.isFile || ChangedFiles.mayBeInput(path)) && unit.inputs.contains { $0.contains(path) }
             }

@@ -9,7 +9,8 @@ struct RemoteChart: Hashable, Sendable {
     init(repository: String, name: String, version: String) {
         self.repository = String(repository.dropLast { $0 == "/" })
         self.name = name
-        self.version = version
+        // In `TAG@DIGEST`, the digest decides.
+        self.version = version.contains("@sha256:") ? String(version.drop { $0 != "@" }.dropFirst()) : version
     }
 
     /// - Parameter url: Ends with the chart's name.

@@ -29,6 +29,9 @@ extension Renderer {
                 guard unit.notes.isEmpty else {
                     throw Withheld(message, remedy: "it may need the parts that are left out")
                 }
+                if unit.chart?.mayReadCluster != false {
+                    throw Withheld(message, remedy: "it may need objects that the chart renders only in the cluster")
+                }
                 throw Broken(findings: [.error(.buildFailed, file: names[deployment.file], line: 1, message.summary)])
             }
         }

@@ -83,6 +83,15 @@ struct Chart: Sendable {
             }
     }
 
+    /// The templates of dependencies are not searched.
+    var mayReadCluster: Bool { !dependencies.isEmpty || directory.allFiles.contains(where: Self.readsCluster) }
+
+    static func readsCluster(_ template: Path) -> Bool {
+        template.mentions(
+            ".Capabilities.APIVersions", "lookup \"", "lookup $", "lookup .", "lookup (", ".IsUpgrade", ".IsInstall",
+            ".Release.Revision")
+    }
+
     /// Returns the version of a dependency in the lock, or else its constraint. Nil if the lock is out of date.
     func version(of dependency: ValueMap) -> String? {
         let constraint: String = dependency["version"]?.scalarText ?? ""

@@ -33,7 +33,7 @@ struct LocalCharts: Sendable {
     /// Returns the archives in `charts` that have the name of a dependency.
     func archives(of dependency: ValueMap, in chart: Chart) -> [(name: String, isCurrent: Bool)] {
         let name: String = dependency.text("name")
-        let wanted: String = chart.version(of: dependency) ?? dependency["version"]?.scalarText ?? ""
+        let constraint: String = dependency["version"]?.scalarText ?? ""
         // The archive of a local chart lacks its later changes.
         let isLocal: Bool = chart.path(of: dependency).flatMap { Chart(in: $0, permissions) } != nil
         return chart.directory.appending("charts").entries.map(\.name).filter { $0.hasSuffix(".tgz") }.compactMap {
@@ -41,6 +41,10 @@ struct LocalCharts: Sendable {
             if file == "\(name).tgz" { return (file, !isLocal) }
             let version = String(file.dropFirst(name.count + 1).dropLast(4).trimmingPrefix("v"))
             guard file.hasPrefix("\(name)-"), version.first?.isNumber == true else { return nil }
+            // Helm renders a committed archive whatever the lock says. An ignored one is left from an earlier download.
+            let path: Path = chart.directory.appending("charts/\(file)")
+            let isIgnored: Bool = [path, path.parent].contains { Exclusion.gitIgnores($0, permissions) }
+            let wanted: String = isIgnored ? chart.version(of: dependency) ?? constraint : constraint
             return (file, !isLocal && Self.version(version, matches: wanted) != false)
         }
     }
