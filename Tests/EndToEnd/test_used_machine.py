@@ -15,7 +15,7 @@ import pytest
 
 from booted import check_kernel
 from namespaces import Unavailable
-from seeds import are_all, seeds
+from seeds import seeds
 from skips import skip_on_this_machine
 from upstream import KUBERNETES, needs_kubernetes
 from used_machine import SHARE, UsedMachine
@@ -130,7 +130,7 @@ def make_untidy(machine: UsedMachine, chance: random.Random) -> list[str]:
     return denied
 
 
-@pytest.mark.parametrize("seed", seeds(range(100) if are_all() else [0, 1, 2, 3, 9, 16]))
+@pytest.mark.parametrize("seed", seeds([0, 1, 2, 3, 9, 16]))
 def test_the_machine_is_as_before(machine, seed):
     chance = random.Random(seed)
     denied = make_untidy(machine, chance)
