@@ -268,6 +268,10 @@ def test_the_kubelet_and_the_server_may_share_a_directory(machine):
     machine(f"{REMOVE} --delete-data; ls {own}")
 
 
+def test_a_removal_finishes_the_last_step_of_another(machine):
+    machine(f"mkdir /var/lib/martlet-node; {REMOVE} --delete-data; test ! -e /var/lib/martlet-node")
+
+
 def test_later_settings_outlast_a_second_run_and_the_removal(machine):
     machine(INSTALL)
     machine(
