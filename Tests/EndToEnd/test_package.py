@@ -190,6 +190,14 @@ def test_the_service_from_installation_to_removal(machine, tmp_path):
     assert machine.kubectl("get", "deployment", "web", "-o", "name") == "deployment.apps/web\n"
     machine.stop_service(service)
 
+    own = [machine.root / "var/lib/martlet" / name for name in ("log/2026.log", "notes.txt", "pki/shop.key")]
+    for file in own:
+        file.write_text("mine")
+    assert "/var/lib/martlet is kept" in machine("dpkg", "--purge", "martlet")
+    assert sorted(file for file in machine.root.glob("var/lib/martlet/**/*") if file.is_file()) == own
+    for file in own:
+        file.unlink()
+    machine.install(package())
     machine("dpkg", "--purge", "martlet")
     assert not (machine.root / "var/lib/martlet").exists() and not (machine.root / "etc/martlet").exists()
     assert machine.run("getent", "passwd", "martlet").returncode == 2
