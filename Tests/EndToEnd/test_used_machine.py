@@ -362,3 +362,6 @@ def test_the_node_reports_its_ports_and_what_cannot_be_read(machine):
     used = ",".join(f"{port}/UDP" for port in range(30000, 32768) if port != 31234)
     kubectl("annotate", "--overwrite", "node/one", f"martlet.dev/host-ports={used}")
     assert kubectl("create", "service", "nodeport", "last", "--tcp=1", "-o=jsonpath={..nodePort}") == "31234"
+    kubectl("annotate", "--overwrite", "node/one", "martlet.dev/pod-ports=30080/UDP")
+    assert not accepts("type: NodePort, ports: [{port: 1}]")
+    assert accepts("type: NodePort, ports: [{port: 1, nodePort: 30080, protocol: UDP}]")

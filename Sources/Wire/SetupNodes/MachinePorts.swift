@@ -8,8 +8,9 @@ package struct MachinePorts: Sendable {
 
     /// Ports such as `22/TCP`.
     private var byAddress: [String: Set<String>] = [:]
-    /// At any address, with those of pods.
-    package private(set) var all: Set<String>
+    /// At any address.
+    package private(set) var ofPrograms: Set<String>
+    package let ofPods: Set<String>
 
     /// Returns nil if the node reports no ports.
     package init?(_ object: CoreV1.Node) {
@@ -17,15 +18,18 @@ package struct MachinePorts: Sendable {
         guard lines != nil || object.metadata.annotation(SetupAnnotations.hostPorts) != nil,
             let node = BalancingNode(object)
         else { return nil }
-        all = node.machinePorts.union(node.podPorts)
+        ofPrograms = node.machinePorts
+        ofPods = node.podPorts
         for line in (lines ?? "").split(separator: "\n") {
             let words: [String] = line.split { $0 == " " || $0 == "," }.map(String.init)
             if let address = words.first { byAddress[address] = Set(words.dropFirst()) }
-            all.formUnion(words.dropFirst())
+            ofPrograms.formUnion(words.dropFirst())
         }
         byAddress[Self.anyAddress, default: []].formUnion(BalancingNode.reservedPorts)
         for address in node.addresses { byAddress[address, default: []].formUnion(node.machinePorts) }
     }
+
+    package var addresses: [String] { byAddress.keys.filter { $0 != Self.anyAddress } }
 
     package func ports(at address: String) -> Set<String> {
         byAddress[address]?.union(byAddress[Self.anyAddress] ?? []) ?? []

@@ -28,7 +28,7 @@ package final class ServiceAddresses: Sendable {
     let nodePorts: NodePortRange
     private let state: Mutex<State>
     /// The ports of the machines' own programs, such as `32400/TCP`, by node.
-    private let machinePorts: Mutex<[String: Set<String>]> = Mutex([:])
+    private let machinePorts: Mutex<[String: MachinePorts]> = Mutex([:])
 
     fileprivate struct State {
         /// The allocations of services that are being written.
@@ -91,7 +91,7 @@ package final class ServiceAddresses: Sendable {
     }
 
     private func notePorts(ofNode object: Message, isGone: Bool) {
-        let ports: Set<String>? = isGone ? nil : CoreV1.Node(object).flatMap { MachinePorts($0) }?.all
+        let ports: MachinePorts? = isGone ? nil : CoreV1.Node(object).flatMap { MachinePorts($0) }
         machinePorts.withLock { $0[object.metadata.name] = ports }
     }
 
@@ -259,7 +259,7 @@ package final class ServiceAddresses: Sendable {
     /// Rejects a new node port that kube-proxy would take from a program.
     private func checkMachinePorts(_ service: CoreV1.Service, _ before: CoreV1.Service?) throws(APIError) {
         for (index, port) in service.spec.ports.enumerated() where port.nodePort != 0 {
-            guard let node = machine(using: port.nodePort, [port.protocol]),
+            guard let node = machine(where: { $0.ofPrograms.contains("\(port.nodePort)/\(port.protocol)") }),
                 before?.spec.ports.contains(where: { $0.nodePort == port.nodePort && $0.protocol == port.protocol })
                     != true
             else { continue }
@@ -269,10 +269,13 @@ package final class ServiceAddresses: Sendable {
         }
     }
 
-    private func machine(using port: Int, _ protocols: [String]) -> String? {
-        machinePorts.withLock { all in
-            all.first { node in protocols.contains { node.value.contains("\(port)/\($0)") } }?.key
-        }
+    private func machine(where uses: (MachinePorts) -> Bool) -> String? {
+        machinePorts.withLock { all in all.first { uses($0.value) }?.key }
+    }
+
+    private func isUsedOnAMachine(_ port: Int) -> Bool {
+        let names: Set<String> = ["\(port)/TCP", "\(port)/UDP"]
+        return machine { !$0.ofPrograms.isDisjoint(with: names) || !$0.ofPods.isDisjoint(with: names) } != nil
     }
 
     /// Returns why a port cannot be had; nil if it is reserved now.
@@ -294,7 +297,7 @@ package final class ServiceAddresses: Sendable {
                 for _ in band {
                     let port = band.lowerBound + state.nextPort % band.count
                     state.nextPort += 1
-                    guard state.ports[port] == nil, machine(using: port, ["TCP", "UDP"]) == nil else { continue }
+                    guard state.ports[port] == nil, !isUsedOnAMachine(port) else { continue }
                     if state.reserve(port: port) { return port }
                 }
             }

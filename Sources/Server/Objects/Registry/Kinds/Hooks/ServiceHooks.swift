@@ -19,7 +19,7 @@ struct ServiceHooks: KindHooks {
         let nodes: [CoreV1.Node] = try registry.all(CoreV1.Node.self)
         let places: [(node: String, address: String, isListed: Bool, taken: Set<String>)] = nodes.flatMap { node in
             let (listed, machine) = (BalancingNode(node)?.addresses ?? [], MachinePorts(node))
-            return service.spec.externalIPs.compactMap { address in
+            return Set(listed + (machine?.addresses ?? [])).filter(addresses.contains).sorted().compactMap { address in
                 let taken: Set<String> = machine?.ports(at: address) ?? []
                 let isListed: Bool = listed.contains(address)
                 return isListed || !taken.isEmpty ? (node.metadata.name, address, isListed, taken) : nil
