@@ -1,8 +1,9 @@
 import CaseFiles
-import SchedulerEngine
 import SchedulerScript
 import SeededRandomness
 import Testing
+
+@testable import SchedulerEngine
 
 @Suite struct ABalancingPlan {
     /// Twelve nodes in three zones, with workloads in random places. A moved pod keeps its name, and is young.
@@ -10,6 +11,8 @@ import Testing
         var contents = ClusterContents()
         /// Without noise.
         var usage: [PodName: UsedAmounts] = [:]
+        /// Whether samples are averaged, as in continuous rebalancing.
+        var smooths = false
         private var random: SeededRandom
 
         init(seed: UInt64) {
@@ -66,7 +69,9 @@ import Testing
                 sample.pods[pod.name] = amounts
                 sample.nodes[pod.nodeName ?? "", default: .zero] += amounts
             }
+            let earlier = contents.usage
             contents.setUsage(sample)
+            if smooths { contents.usage.smooth(with: earlier, age: .seconds(seconds)) }
             var limits = ConsolidationLimits()
             limits.options.balances = balancing
             var simulation = PlacementSimulation(of: contents, strategy: BuiltInStrategy())
@@ -137,11 +142,23 @@ import Testing
         if Seeds.areOwn { #expect(counts[1] * 20 < counts[0], "\(counts)") }
     }
 
+    /// A node just below the limit can still exceed it by chance, but that starts no series of moves.
+    @Test func restsWithAveragedSamples() {
+        for seed in Seeds.of(1...8, short: 1...2) {
+            var cluster = Cluster(seed: seed)
+            cluster.smooths = true
+            let minutes = (0..<60).filter { _ in
+                !cluster.run(balancing: true, noisePercent: 20, spike: 3000, seconds: 60).moves.isEmpty
+            }
+            #expect(minutes.count { $0 >= 15 } <= 1, "seed \(seed): moves in the minutes \(minutes)")
+        }
+    }
+
     @Test func ignoresTheLoadAfterARestart() {
         for seed in Seeds.of(1...10) {
             var cluster = Cluster(seed: seed)
             _ = cluster.run(balancing: true)
-            cluster.contents.pods[0].mobility.restartedAtSeconds = cluster.contents.nowSeconds
+            cluster.contents.pods[0].mobility.runningSinceSeconds = cluster.contents.nowSeconds
             let usual = cluster.run(balancing: true, seconds: 0).moves
             cluster.usage[cluster.contents.pods[0].name, default: .zero].x += 3000
             #expect(cluster.run(balancing: true).moves == usual, "seed \(seed)")

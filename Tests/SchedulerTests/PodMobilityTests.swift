@@ -14,7 +14,9 @@ struct PodMobilityTests {
         -> PodMobility.Anchor?
     { try mobility(owner: owner, annotations, spec: spec).anchor }
 
-    private func mobility(owner: String? = "ReplicaSet", _ annotations: String = "", spec: String = "") throws
+    private func mobility(
+        owner: String? = "ReplicaSet", _ annotations: String = "", spec: String = "", status: String = ""
+    ) throws
         -> PodMobility
     {
         let reference: String? = owner.map {
@@ -27,7 +29,7 @@ struct PodMobilityTests {
               annotations: {\(annotations)}
               ownerReferences: [\(reference ?? "")]
             spec: {\(spec)}
-            status: {startTime: "1970-01-01T00:01:00Z"}
+            status: {startTime: "1970-01-01T00:01:00Z", \(status)}
             """
         let pod = CoreV1.Pod(unchecked: try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object)
         let described = PodDescription(pod)
@@ -52,6 +54,12 @@ struct PodMobilityTests {
         "\(safeToEvict): 'true', karpenter.sh/do-not-disrupt: 'true'",
     ])
     func anAnnotation(_ annotation: String) throws { #expect(try anchor(annotation) == .optedOut) }
+
+    @Test(arguments: ["containerStatuses", "initContainerStatuses"]) func theLateStartOfAContainer(list: String) throws
+    {
+        let status = "\(list): [{state: {running: {startedAt: '1970-01-01T01:00:00Z'}}}]"
+        #expect(try mobility(spec: "nodeName: one", status: status).runningSinceSeconds == 3600)
+    }
 
     @Test func aProtectionThatExpires() throws {
         let timed: PodMobility = try mobility("karpenter.sh/do-not-disrupt: 30m")

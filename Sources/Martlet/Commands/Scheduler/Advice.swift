@@ -137,19 +137,20 @@ struct Advice {
             read.objects.compactMap(MetricsV1beta1.PodMetrics.init).map {
                 PodName($0.metadata.namespace, $0.metadata.name)
             })
+        // A node's sample stands in for the samples of its pods.
+        let sampled: Set<String> = Set(read.objects.compactMap { MetricsV1beta1.NodeMetrics($0)?.metadata.name })
         let unknown: Int = pods.count { name, pod in
-            !measured.contains(name) && pod.spec.resources?.requests["memory"] == nil
+            !measured.contains(name) && !sampled.contains(pod.spec.nodeName)
+                && pod.spec.resources?.requests["memory"] == nil
                 && pod.spec.containers.allSatisfy { $0.resources.requests["memory"] == nil }
         }
         let remedy: String = read.isDump ? "add pods.metrics.k8s.io to the dump" : "install metrics-server"
-        // A node's sample stands in for those of its pods.
-        guard !read.objects.contains(where: { MetricsV1beta1.NodeMetrics($0) != nil }) else { return notes }
-        if measured.isEmpty, !pods.isEmpty {
+        if measured.isEmpty, sampled.isEmpty, !pods.isEmpty {
             notes.append("Overloaded nodes cannot be found without metrics: \(remedy).")
         }
         guard unknown > 0 else { return notes }
         let subject = "Pods without a memory request or metrics count as using none (\(unknown) of \(pods.count))"
-        return notes + ["\(subject). Set requests, or \(remedy)."]
+        return notes + ["\(subject). Set requests\(sampled.isEmpty ? ", or \(remedy)" : "")."]
     }
 
     /// What `martlet drain` or `martlet rebalance` has not finished.

@@ -78,11 +78,12 @@ extension CommandRun {
             let selected: [CoreV1.Pod] = pods.filter { budget.uids.contains($0.metadata.uid) }
             let starts: [Duration] = selected.compactMap { pod in
                 pod.status.startTime.flatMap { start in pod.trueReadyCondition?.lastTransitionTime.map { $0 - start } }
-            }
-            // A longer time shows a later change of readiness.
+            }.filter { $0 < timeout }.sorted()
+            // A pod that has lost its readiness since then only seems slow, so the median counts.
             let waits: PodDeadline.BudgetWaits = PodDeadline.BudgetWaits(
                 count: (budget.uids.count - 1) / max(1, budget.allowed),
-                start: max(.zero, starts.filter { $0 < timeout }.max() ?? PodDeadline.BudgetWaits.unknownStart),
+                start: starts.isEmpty
+                    ? PodDeadline.BudgetWaits.unknownStart : max(.zero, starts[(starts.count - 1) / 2]),
                 includesEnding: selected.contains { $0.metadata.controllerReference?.kind != "ReplicaSet" })
             for uid in budget.uids { found[uid] = waits }
         }

@@ -48,11 +48,12 @@ extension Rebalancer {
 
     /// Returns a Service or budget that would be left with only the new replacements of other workloads.
     private func unprovenService(without move: PodMove) async throws(APIError) -> String? {
+        guard !move.surges else { return nil }
         let owners: Set<String> = progress.unplaced.disrupted.union(progress.running.map(\.owner))
         let others: [PodDescription]? = await ask { engine, _ in
             owners.filter { $0 != engine.pod(named: move.pod)?.owner }.flatMap { engine.servingPods(ofOwner: $0) }
         }
-        guard !move.surges, let others, await outage(without: move, others) != nil else { return nil }
+        guard let others, await outage(without: move, others) != nil else { return nil }
         let probation: Duration = progress.request.probation(of: move, now: now)
         var unproven: [PodDescription] = []
         for other in others where other.createdAtSeconds >= progress.request.startedAt.seconds {

@@ -16,9 +16,10 @@ extension PodMobility {
         ownerName = owner?.name ?? ""
         isReady =
             described.nodeName != nil && pod.isReady
-        hasRestarted = described.nodeName != nil && pod.hasRestarted
-        if hasRestarted {
-            restartedAtSeconds = pod.status.containerStatuses.compactMap { $0.state.running?.startedAt?.seconds }.max()
+        if described.nodeName != nil, !described.isFinished {
+            hasRestarted = pod.hasRestarted
+            runningSinceSeconds = (pod.status.initContainerStatuses + pod.status.containerStatuses)
+                .compactMap { $0.state.running?.startedAt?.seconds }.max()
         }
         if described.startedAtSeconds != nil || isReady { addresses = pod.status.podIPs.map(\.ip) }
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }

@@ -21,8 +21,8 @@ public struct PodMobility: Hashable, Sendable {
     public var isReady = false
     /// Whether one of its containers has restarted.
     public var hasRestarted = false
-    /// When the last of its running containers started, if one has restarted.
-    public var restartedAtSeconds: Int64?
+    /// When the last of its running containers started, with init containers.
+    public var runningSinceSeconds: Int64?
     /// status.podIPs.
     public var addresses: [String] = []
     /// Kind and name of its controller; empty without one.

@@ -13,7 +13,7 @@ struct StartUpLoad {
         for entry in table.nodes.flatMap({ $0?.pods ?? [] }) where !entry.description.isBeingDeleted {
             let pod: PodDescription = entry.description
             let measured: UsedAmounts? = facts.usage.pods[pod.name]
-            let startedAt: Int64? = pod.mobility.restartedAtSeconds ?? pod.startedAtSeconds
+            let startedAt: Int64? = pod.mobility.runningSinceSeconds ?? pod.startedAtSeconds
             if startedAt.map({ $0 > facts.nowSeconds - Self.seconds }) ?? (measured == nil) {
                 pods.insert(entry.number)
             } else if let owner = pod.owner, let measured {
