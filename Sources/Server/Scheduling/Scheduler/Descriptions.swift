@@ -6,7 +6,7 @@ import Wire
 
 extension Labels {
     init(of metadata: MetaV1.ObjectMeta) {
-        self.init(metadata.labels.map { ($0.key, $0.value) })
+        self.init(byKey: metadata.labels)
     }
 }
 
@@ -69,6 +69,14 @@ extension ReplicaTraits {
                     + spec.volumes.compactMap { $0.volumeSource.image?.reference },
                 containerCount: initContainers.count + containers.count),
             containerDevices: ContainerDeviceRequests(spec))
+    }
+
+    /// Returns the traits of a pod that differs only in its labels.
+    func withLabels(of pod: CoreV1.Pod) -> ReplicaTraits {
+        var traits: ReplicaTraits = self
+        traits.labels = Labels(of: pod.metadata)
+        traits.interPodRules = InterPodRules(pod.spec, namespace: pod.metadata.namespace, traits.labels)
+        return traits
     }
 }
 

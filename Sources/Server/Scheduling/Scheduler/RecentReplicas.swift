@@ -6,11 +6,11 @@ import Wire
 
 /// The parts of a pod's description that its replicas, and its own later versions, usually have too.
 struct ReplicaTraits: Sendable {
-    let labels: Labels
+    var labels: Labels
     let demand: NodeDemand
     let requests: PodRequests
     let hostPorts: [HostPort]
-    let interPodRules: InterPodRules
+    var interPodRules: InterPodRules
     let images: PodImages
     let containerDevices: ContainerDeviceRequests?
 }
@@ -41,8 +41,16 @@ final class RecentReplicas: Sendable {
     func traits(of pod: CoreV1.Pod, owner: String) -> ReplicaTraits? {
         guard pod.metadata.generation <= 1 else { return nil }
         let known: [Entry] = entries.withLock { $0.value(for: owner) } ?? []
-        if let entry = known.last(where: { Self.haveSameTraits($0.pod, pod) }) { return entry.traits }
-        let entry: Entry = Entry(pod: pod, traits: ReplicaTraits(pod), byteCount: ObjectCodec.bytes(pod.tree).count)
+        if let entry = known.last(where: {
+            ObjectFields.labels.isSame(in: $0.pod.tree, pod.tree) && Self.haveSameSpec($0.pod, pod)
+        }) {
+            return entry.traits
+        }
+        let similar: ReplicaTraits? = known.last.flatMap {
+            Self.haveSameSpec($0.pod, pod) ? $0.traits.withLabels(of: pod) : nil
+        }
+        let entry: Entry = Entry(
+            pod: pod, traits: similar ?? ReplicaTraits(pod), byteCount: ObjectCodec.bytes(pod.tree).count)
         guard entry.byteCount <= Self.podBytesMax else { return entry.traits }
         let kept: [Entry] = known.suffix(Self.entriesOfOwnerMax - 1) + [entry]
         entries.withLock { Self.store(kept, of: owner, in: &$0) }
@@ -65,12 +73,11 @@ final class RecentReplicas: Sendable {
         cache.insert(kept, for: owner, bytes: kept.reduce(owner.utf8.count) { $0 + 2 * $1.byteCount + 1024 })
     }
 
-    private static func haveSameTraits(_ one: CoreV1.Pod, _ other: CoreV1.Pod) -> Bool {
+    private static func haveSameSpec(_ one: CoreV1.Pod, _ other: CoreV1.Pod) -> Bool {
         func areSame(_ containers: [CoreV1.Container], _ others: [CoreV1.Container]) -> Bool {
             containers.elementsEqual(others) { $0.tree.equals($1.tree, except: ofContainer) }
         }
-        guard ObjectFields.labels.isSame(in: one.tree, other.tree), one.metadata.namespace == other.metadata.namespace
-        else { return false }
+        guard one.metadata.namespace == other.metadata.namespace else { return false }
         let spec: CoreV1.PodSpec = one.spec
         let others: CoreV1.PodSpec = other.spec
         return spec.tree.equals(others.tree, except: ofSpec) && areSame(spec.containers, others.containers)

@@ -17,6 +17,10 @@ public struct Labels: Hashable, Sendable, ExpressibleByDictionaryLiteral {
     public init(_ labels: some Sequence<(key: String, value: String)>) {
         var byKey: [String: String] = [:]
         for label in labels { byKey[label.key] = label.value }
+        self.init(byKey: byKey)
+    }
+
+    public init(byKey: [String: String]) {
         sorted = byKey.map { Label($0.key, $0.value) }.sorted { $0.key < $1.key }
     }
 
