@@ -16,8 +16,10 @@ public struct FieldRequirement: Hashable, Sendable {
     var isValid: Bool { (`operator` == .in || `operator` == .notIn) && values.count == 1 }
 
     /// A field that does not exist counts as empty.
-    func accepts(_ node: NodeDescription) -> Bool {
-        let value = field == Self.nodeNameField ? node.name : ""
+    ///
+    /// - Parameter name: nil for a name that the condition does not mention.
+    func accepts(nodeNamed name: String?) -> Bool {
+        let value = field == Self.nodeNameField ? name : ""
         return (`operator` == .in) == (value == values[0])
     }
 }
@@ -32,11 +34,11 @@ public struct NodeSelectorTerm: Hashable, Sendable {
         self.fields = fields
     }
 
+    var canMatch: Bool { !(expressions.isEmpty && fields.isEmpty) && fields.allSatisfy(\.isValid) }
+
     public func matches(_ node: NodeDescription) -> Bool {
-        if expressions.isEmpty, fields.isEmpty { return false }
-        guard fields.allSatisfy(\.isValid) else { return false }
-        return expressions.allSatisfy { $0.accepts(node.labels[$0.key]) }
-            && fields.allSatisfy { $0.accepts(node) }
+        canMatch && expressions.allSatisfy { $0.accepts(node.labels[$0.key]) }
+            && fields.allSatisfy { $0.accepts(nodeNamed: node.name) }
     }
 
     /// The only node names that this term can match, if it has such a condition. Kubernetes evaluates these

@@ -74,7 +74,10 @@ final class ClassCache {
         let isKnown =
             self.demand === demand && self.requests === requests && requests.key.volumes.exclusiveClaims.isEmpty
         (self.demand, self.requests) = (demand, requests)
-        guard isKnown, let position, let changes = table.changes.positions(since: position) else {
+        // A pass over all nodes is vectorized, and faster than following many changes.
+        guard isKnown, let position, let changes = table.changes.positions(since: position),
+            changes.count <= max(64, table.slotCount / 4)
+        else {
             return evaluateAll(demand, requests, table)
         }
         if !changes.isEmpty, finalCodes != nil || counts?.slots != table.slotCount { counts = nil }
@@ -371,7 +374,8 @@ struct ClassCaches {
             cache.assign(to: pod)
             return cache
         }
-        if caches.contains(where: { !$0.fits(table) }) { caches.removeAll { !$0.fits(table) } }
+        // All have the same shape.
+        if caches.first?.fits(table) == false { caches.removeAll() }
         let cache: ClassCache
         // Reading the owners is slow, and an unused cache soon is the least recently used one.
         if caches.count < Self.cachesMax, let unused = caches.first(where: { $0.owner == nil }) {

@@ -43,10 +43,48 @@ final class DemandCache {
                 evaluate(node, nodes[node])
             }
         } else {
-            for (node, info) in nodes.enumerated() { evaluate(node, info) }
+            evaluateAll(table)
         }
         isNew = false
         position = table.descriptionChanges.position
+    }
+
+    /// Nodes with equal restrictions have the same status if they agree in their affinity, so one stands for the others.
+    private func evaluateAll(_ table: borrowing NodeTable) {
+        let affine: NodeMask = table.mask(ofAffinity: demand)
+        var allowed: NodeMask = table.mask(ofAny: demand.profile.required)
+        allowed.formIntersection(affine)
+        if demand.profile.unusedFilters.contains(.nodeAffinity) { allowed = NodeMask(repeating: true, table) }
+        var singular: NodeMask = demand.volumes == nil ? NodeMask(repeating: false, table) : allowed
+        for name in (names ?? []).union(demand.nodeName.map { [$0] } ?? []) {
+            if let node = table.indexByName[name] { singular[node] = true }
+        }
+        let (statuses, matches, avoided) = (statuses, matchesAffinity, avoidedTaints)
+        statuses.fill(with: FilterStatus.absent.rawValue)
+        matches?.fill(with: 0)
+        for group in table.nodeIndex.byRestrictions.values {
+            var known: (ofAllowed: UInt8?, ofOthers: UInt8?) = (nil, nil)
+            var taintCount: Int32 = 0
+            for node in group.lazy.map(Int.init) {
+                if !singular[node], let status = allowed[node] ? known.ofAllowed : known.ofOthers {
+                    statuses[node] = status
+                    matches?[node] = affine[node] ? 1 : 0
+                    avoided?[node] = taintCount
+                    continue
+                }
+                evaluate(node, table.nodes[node])
+                taintCount = avoided?[node] ?? 0
+                guard !singular[node] else { continue }
+                if allowed[node] { known.ofAllowed = statuses[node] } else { known.ofOthers = statuses[node] }
+            }
+        }
+        guard let preferences else { return }
+        preferences.fill(with: 0)
+        for wish in demand.preferred + demand.profile.preferred {
+            table.mask(of: wish.term).forEachNode { node in
+                if statuses[node] != FilterStatus.absent.rawValue { preferences[node] &+= wish.weight }
+            }
+        }
     }
 
     private func evaluate(_ node: Int, _ info: NodeTable.NodeInfo?) {

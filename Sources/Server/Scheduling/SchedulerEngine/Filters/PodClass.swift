@@ -122,3 +122,9 @@ final class PodClass {
         return pod
     }
 }
+
+extension PodClass: Hashable {
+    static func == (one: PodClass, other: PodClass) -> Bool { one === other }
+
+    func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+}

@@ -52,9 +52,7 @@ struct Outages {
                 selectors.contains { $0.value.isEmpty && PodName(namespace, $0.key) != ServiceEndpoints.apiService }
             }
         }
-        let isSelected: Bool = services[pod.name.namespace, default: [:]].values.contains {
-            !$0.isEmpty && LabelSelector(matching: $0).accepts(pod.labels)
-        }
+        let isSelected: Bool = !engine.interPod.serviceSelectors(matching: pod.labels, in: pod.name.namespace).isEmpty
         guard isSelected || hasServiceWithoutSelector == true else { return nil }
         let text: String =
             "may be a Service's last endpoint, which is not checked; grant list and watch for endpointslices"
@@ -122,8 +120,7 @@ struct Outages {
         let key: Key = Key(namespace: namespace, labels: pod.labels)
         if let groups = known[key] { return groups }
         var groups: [Group] = []
-        for (name, selector) in services
-        where !selector.isEmpty && selector.sorted.allSatisfy({ pod.labels[$0.key] == $0.value }) {
+        for (name, selector) in engine.interPod.serviceSelectors(matching: pod.labels, in: namespace) {
             groups.append(("Service \(namespace)/\(name)", LabelSelector(matching: selector)))
         }
         for (name, selector) in budgets where selector.accepts(pod.labels) {

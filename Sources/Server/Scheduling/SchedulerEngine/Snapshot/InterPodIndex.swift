@@ -106,6 +106,8 @@ struct InterPodIndex {
     var topologies = Topologies()
     private var labelsOfNamespace: [String: Labels] = [:]
     private(set) var services: [String: [String: Labels]] = [:]
+    /// Their names, by namespace and by the first label of their selector.
+    private var servicesByLabel: [String: [Label: Set<String>]] = [:]
     private(set) var budgets: [String: [String: LabelSelector]] = [:]
     /// Required anti-affinity terms.
     private var antiAffinity = TermIndex()
@@ -128,9 +130,26 @@ struct InterPodIndex {
     /// - Parameter selector: nil if the service was deleted or selects no pods.
     mutating func update(service name: String, in namespace: String, _ selector: Labels?) {
         guard services[namespace]?[name] != selector else { return }
+        if let label = services[namespace]?[name]?.sorted.first {
+            servicesByLabel[namespace]?.remove(name, from: label)
+        }
+        if let label = selector?.sorted.first {
+            servicesByLabel[namespace, default: [:]][label, default: []].insert(name)
+        }
         services[namespace, default: [:]][name] = selector
-        if services[namespace]?.isEmpty == true { services[namespace] = nil }
+        if services[namespace]?.isEmpty == true { (services[namespace], servicesByLabel[namespace]) = (nil, nil) }
         version += 1
+    }
+
+    /// Returns the selectors of the Services that select a pod, by name.
+    func serviceSelectors(matching labels: Labels, in namespace: String) -> [String: Labels] {
+        guard let selectors = services[namespace], let names = servicesByLabel[namespace] else { return [:] }
+        var found: [String: Labels] = [:]
+        for name in labels.sorted.flatMap({ names[$0] ?? [] })
+        where selectors[name]?.sorted.allSatisfy({ labels[$0.key] == $0.value }) == true {
+            found[name] = selectors[name]
+        }
+        return found
     }
 
     /// - Parameter selector: nil if the budget was deleted or selects no pods.
@@ -188,11 +207,9 @@ struct InterPodIndex {
     func group(of podClass: PodClass) -> PodCounter.Key? {
         let key = podClass.key
         if key.isReplica, let owner = key.owner { return .owner(owner, namespace: key.namespace) }
-        guard let services = services[key.namespace] else { return nil }
+        guard services[key.namespace] != nil else { return nil }
         if let known = podClass.group, known.version == version { return known.key }
-        let selectors = services.values.filter { selector in
-            selector.sorted.allSatisfy { key.labels[$0.key] == $0.value }
-        }
+        let selectors = serviceSelectors(matching: key.labels, in: key.namespace).values
         let merged = Labels(selectors.flatMap { $0.sorted.map { ($0.key, $0.value) } })
         let group: PodCounter.Key? =
             merged.isEmpty ? nil : .spread(LabelSelector(matching: merged), namespace: key.namespace)
@@ -207,9 +224,7 @@ struct InterPodIndex {
         let namespace: String = podClass.key.namespace
         let labels: Labels = podClass.key.labels
         let ofBudgets = budgets[namespace, default: [:]].filter { $0.value.accepts(labels) }
-        let ofServices = services[namespace, default: [:]].filter { _, selector in
-            !selector.isEmpty && selector.sorted.allSatisfy { labels[$0.key] == $0.value }
-        }.mapValues(LabelSelector.init(matching:))
+        let ofServices = serviceSelectors(matching: labels, in: namespace).mapValues(LabelSelector.init(matching:))
         var keys: [PodCounter.Key] = podClass.key.owner.map { [.owner($0, namespace: namespace)] } ?? []
         for selectors in [ofBudgets, ofServices] {
             for (_, selector) in selectors.sorted(by: { $0.key < $1.key }).prefix(Workload.selectorsMax) {

@@ -31,6 +31,7 @@ struct NodeTable: ~Copyable {
 
     private(set) var nodes: [NodeInfo?] = []
     private(set) var indexByName: [String: Int] = [:]
+    private(set) var nodeIndex: NodeIndex = NodeIndex()
     private var freeSlots: [Int] = []
     /// Capacity for nodes; a multiple of 64.
     private(set) var stride = 64
@@ -57,6 +58,8 @@ struct NodeTable: ~Copyable {
     private(set) var podsByOwner: [String: [PodEntry]] = [:]
     /// Pods on nodes by their class, in no order.
     private(set) var podsByClass: [ClassPods] = []
+    /// Those classes by each label that selectors read.
+    private(set) var classesByLabel: [Label: Set<PodClass>] = [:]
 
     struct ClassPods {
         let podClass: PodClass
@@ -120,10 +123,12 @@ extension NodeTable {
                 images.remove(info.description.images, from: known)
                 images.add(description.images, on: known)
             }
+            nodeIndex.update(known, from: info.description, to: description)
             nodes[known]?.description = description
             node = known
         } else {
             node = allocateSlot(description)
+            nodeIndex.update(node, from: nil, to: description)
             images.add(description.images, on: node)
         }
         if description.hasAvoidedTaint { nodesWithAvoidedTaint += 1 }
@@ -141,6 +146,7 @@ extension NodeTable {
         }
         if info.description.hasAvoidedTaint { nodesWithAvoidedTaint -= 1 }
         images.remove(info.description.images, from: node)
+        nodeIndex.update(node, from: info.description, to: nil)
         nodes[node] = nil
         freeSlots.append(node)
         for row in 0..<rowCount { allocatable[row * stride + node] = 0 }
@@ -339,6 +345,7 @@ extension NodeTable {
         if podClass.placedIndex < 0 {
             podClass.placedIndex = podsByClass.count
             podsByClass.append(ClassPods(podClass: podClass))
+            for label in podClass.key.labels.sorted { classesByLabel[label, default: []].insert(podClass) }
         }
         pod.classIndex = podsByClass[podClass.placedIndex].pods.count
         podsByClass[podClass.placedIndex].pods.append(pod)
@@ -358,6 +365,7 @@ extension NodeTable {
             lastClass.podClass.placedIndex = place
         }
         podClass.placedIndex = -1
+        for label in podClass.key.labels.sorted { classesByLabel.remove(podClass, from: label) }
     }
 
     /// Calls `change`, which gives a pod another class. The pod may be on a node.

@@ -191,8 +191,12 @@ struct PodCounters {
             return
         }
         let countsTerminating = counter.countsTerminating
-        for (podClass, pods) in table.podsByClass.lazy.map({ ($0.podClass, $0.pods) }) where counter.counts(podClass) {
-            for pod in pods where countsTerminating || !pod.description.isBeingDeleted {
+        let places: [Int] =
+            if case .label(_, let label) = counter.handle {
+                table.classesByLabel[label]?.map(\.placedIndex).sorted() ?? []
+            } else { Array(table.podsByClass.indices) }
+        for place in places where counter.counts(table.podsByClass[place].podClass) {
+            for pod in table.podsByClass[place].pods where countsTerminating || !pod.description.isBeingDeleted {
                 if case .placed(let node) = pod.state { counter.count(node, 1) }
             }
         }

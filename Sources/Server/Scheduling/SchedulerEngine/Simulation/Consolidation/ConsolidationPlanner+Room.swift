@@ -3,6 +3,8 @@
 extension ConsolidationPlanner {
     /// Largest number of nodes on which making room is tried for one pod.
     private static let attemptsMax = 4
+    /// Those nodes are the best of at most so many on which room can be made.
+    private static let optionsMax: Int = 32
     /// After this number of classes of waiting pods got no room, no other is tried.
     private static let hopelessClassesMax = 32
 
@@ -76,10 +78,8 @@ extension ConsolidationPlanner {
         var places = Candidates(nodes: looseGuests.map(\.node))
         keepPlaces(of: pod, &places)
         let allowed = Set(places.nodes)
-        var candidates: [(node: Int, pods: [PodEntry])] = []
-        for (node, pods) in looseGuests where node != source && allowed.contains(node) {
-            let present: [PodEntry] = pods.filter { if case .placed(node) = $0.state { true } else { false } }
-            if !present.isEmpty { candidates.append((node, present)) }
+        let candidates: [(node: Int, pods: [PodEntry])] = looseGuests.filter {
+            $0.node != source && allowed.contains($0.node)
         }
         let node: Int? = makeRoom(for: pod, among: candidates, leaving: source, evictionsMax: .max)
         if node == nil { hopeless.insert(ObjectIdentifier(pod.podClass)) }
@@ -110,10 +110,16 @@ extension ConsolidationPlanner {
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var options: [(node: Int, pods: [PodEntry])] = []
         for (node, pods) in candidates {
-            guard let leaving = fewest(of: pods, toLeave: node, for: pod, cache), leaving.count <= evictionsMax else {
+            let present: [PodEntry] = pods.filter { if case .placed(node) = $0.state { true } else { false } }
+            guard !present.isEmpty, let leaving = fewest(of: present, toLeave: node, for: pod, cache),
+                leaving.count <= evictionsMax
+            else {
                 continue
             }
             options.append((node, leaving))
+            if options.count == Self.optionsMax || options.count(where: { $0.pods.count <= 1 }) == Self.attemptsMax {
+                break
+            }
         }
         options.sort { ($0.pods.count, $0.node) < ($1.pods.count, $1.node) }
         for (node, pods) in options.prefix(Self.attemptsMax) {

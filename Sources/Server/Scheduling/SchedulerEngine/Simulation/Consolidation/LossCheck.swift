@@ -83,9 +83,12 @@ extension ConsolidationPlanner {
     private func withoutRoom(_ pods: [PodEntry], on nodes: [Int]) -> [PodEntry] {
         let stride: Int = engine.table.stride
         var taken: [SaturatingInt] = Array(repeating: 0, count: engine.table.rowCount * stride)
+        // A node that has rejected a pod rejects the next one of its class too.
+        var resumed: (podClass: PodClass?, place: Int) = (nil, 0)
         return pods.filter { pod in
+            if resumed.podClass !== pod.podClass { resumed = (pod.podClass, 0) }
             let requests: [(row: Int, amount: SaturatingInt)] = engine.table.rows(of: pod).filter { $0.amount > 0 }
-            let target: Int? = nodes.first { node in
+            let place: Int? = nodes[resumed.place...].firstIndex { node in
                 guard
                     requests.allSatisfy({ $0.amount <= engine.table.free($0.row, node) - taken[$0.row * stride + node] }
                     ),
@@ -93,8 +96,9 @@ extension ConsolidationPlanner {
                 else { return false }
                 return pod.podClass.key.demand.status(of: description, names: pod.podClass.nodeNames) == .feasible
             }
-            guard let target else { return true }
-            for (row, amount) in requests { taken[row * stride + target] += amount }
+            resumed.place = place ?? nodes.count
+            guard let place else { return true }
+            for (row, amount) in requests { taken[row * stride + nodes[place]] += amount }
             return false
         }
     }
