@@ -59,6 +59,7 @@ struct PodMobilityTests {
     {
         let status = "\(list): [{state: {running: {startedAt: '1970-01-01T01:00:00Z'}}}]"
         #expect(try mobility(spec: "nodeName: one", status: status).runningSinceSeconds == 3600)
+        #expect(try mobility(spec: "nodeName: one", status: "phase: Pending, " + status).runningSinceSeconds == .max)
     }
 
     @Test func aProtectionThatExpires() throws {

@@ -78,12 +78,13 @@ extension CommandRun {
             let selected: [CoreV1.Pod] = pods.filter { budget.uids.contains($0.metadata.uid) }
             let starts: [Duration] = selected.compactMap { pod in
                 pod.status.startTime.flatMap { start in pod.trueReadyCondition?.lastTransitionTime.map { $0 - start } }
-            }.filter { $0 < timeout }.sorted()
+            }.sorted()
             // A pod that has lost its readiness since then only seems slow, so the median counts.
+            let median: Duration = starts.isEmpty ? timeout : starts[(starts.count - 1) / 2]
+            let fallback: Duration = starts.prefix { $0 < timeout }.reduce(PodDeadline.BudgetWaits.unknownStart, min)
             let waits: PodDeadline.BudgetWaits = PodDeadline.BudgetWaits(
                 count: (budget.uids.count - 1) / max(1, budget.allowed),
-                start: starts.isEmpty
-                    ? PodDeadline.BudgetWaits.unknownStart : max(.zero, starts[(starts.count - 1) / 2]),
+                start: max(.zero, median < timeout ? median : fallback),
                 includesEnding: selected.contains { $0.metadata.controllerReference?.kind != "ReplicaSet" })
             for uid in budget.uids { found[uid] = waits }
         }

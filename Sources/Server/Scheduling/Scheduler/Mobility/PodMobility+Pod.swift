@@ -20,6 +20,7 @@ extension PodMobility {
             hasRestarted = pod.hasRestarted
             runningSinceSeconds = (pod.status.initContainerStatuses + pod.status.containerStatuses)
                 .compactMap { $0.state.running?.startedAt?.seconds }.max()
+            if runningSinceSeconds != nil, pod.status.phase == "Pending" { runningSinceSeconds = .max }
         }
         if described.startedAtSeconds != nil || isReady { addresses = pod.status.podIPs.map(\.ip) }
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }

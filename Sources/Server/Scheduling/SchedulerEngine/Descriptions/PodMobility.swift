@@ -21,7 +21,7 @@ public struct PodMobility: Hashable, Sendable {
     public var isReady = false
     /// Whether one of its containers has restarted.
     public var hasRestarted = false
-    /// When the last of its running containers started, with init containers.
+    /// When the last of its running containers started, with sidecars; `.max` while its init containers run.
     public var runningSinceSeconds: Int64?
     /// status.podIPs.
     public var addresses: [String] = []

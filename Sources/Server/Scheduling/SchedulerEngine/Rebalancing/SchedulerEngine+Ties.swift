@@ -1,4 +1,4 @@
-// Why the replacement of a drained pod could not start while the old pods run.
+// Why the replacement of a drained pod could not start while the old pods run, even on a new node like theirs.
 
 extension SchedulerEngine {
     /// Whether a pod's replacement needs one of these very nodes, by its name or by pods that need it in turn.
@@ -13,19 +13,21 @@ extension SchedulerEngine {
         let others: [NodeDescription] = table.nodes.compactMap { $0?.description }.filter { !drained.contains($0.name) }
         guard (others + [fresh]).contains(where: demand.matchesAffinity) else { return true }
         // Only a pod that matches its own affinity may be the first on a node.
-        guard pod.requiresNeighbor, let needed = requiredPods(of: pod, onlyOn: drained),
-            !needed.contains(where: { $0.uid == pod.uid })
+        guard let needed = requiredNeighbors(of: pod, onlyOn: drained), !needed.contains(where: { $0.uid == pod.uid })
         else { return false }
-        return needed.allSatisfy {
-            $0.requiresNeighbor && requiredPods(of: $0, onlyOn: drained)?.contains { $0.uid == pod.uid } == true
-        }
+        return needed.allSatisfy { requiredNeighbors(of: $0, onlyOn: drained)?.contains { $0.uid == pod.uid } == true }
     }
 
     /// The pods that must all be gone before the replacement of any can start. Empty if this one can leave alone.
     public func podsLeavingTogether(with name: PodName, from drained: Set<String>) -> [PodDescription] {
-        let all: [PodDescription] = group(of: name, drained) { $0.requiresNeighbor || mustLeaveDomain($0, drained) }
-        // A zone may get a new node, and then its pods can leave one by one, as their budget asks.
-        return budget(forbidding: all) == nil ? all : group(of: name, drained, isTied: \.requiresNeighbor)
+        var group: [PodDescription] = pods[name].map { [$0.description] } ?? []
+        var known: Set<PodName> = [name]
+        var index: Int = 0
+        while index < group.count {
+            for other in ties(of: group[index], drained) where known.insert(other.name).inserted { group.append(other) }
+            index += 1
+        }
+        return group.count > 1 ? group.sorted { $0.name.name < $1.name.name } : []
     }
 
     /// A disruption budget that does not allow the eviction of all these pods at once.
@@ -43,50 +45,22 @@ extension SchedulerEngine {
         }
     }
 
-    /// - Parameter isTied: Whether a pod's affinity keeps it on the drained nodes while the pods that it requires are there.
-    private func group(of name: PodName, _ drained: Set<String>, isTied: (PodDescription) -> Bool) -> [PodDescription] {
-        var group: [PodDescription] = pods[name].map { [$0.description] } ?? []
-        var known: Set<PodName> = [name]
-        var index: Int = 0
-        while index < group.count {
-            group += ties(of: group[index], drained, isTied).filter { known.insert($0.name).inserted }
-            index += 1
-        }
-        return group.count > 1 ? group.sorted { $0.name.name < $1.name.name } : []
-    }
-
-    /// Whether the pod has an affinity within a domain, such as a zone, and only the nodes of other domains accept it.
-    private func mustLeaveDomain(_ pod: PodDescription, _ drained: Set<String>) -> Bool {
-        guard !pod.interPodRules.affinity.isEmpty, let own = pod.nodeName.flatMap({ node(named: $0) }) else {
-            return false
-        }
-        let open: [Labels] = table.nodes.compactMap { $0?.description }.filter {
-            !drained.contains($0.name) && pod.demand.status(of: $0, names: nil) == .feasible
-        }.map(\.labels)
-        return pod.interPodRules.affinity.contains { term in
-            let values: [String] = open.compactMap { $0[term.topologyKey] }
-            return !values.isEmpty && own.labels[term.topologyKey].map(values.contains) == false
-        }
-    }
-
-    private func ties(of pod: PodDescription, _ drained: Set<String>, _ isTied: (PodDescription) -> Bool)
-        -> [PodDescription]
-    {
+    private func ties(of pod: PodDescription, _ drained: Set<String>) -> [PodDescription] {
         let claims: Set<String> = Set(pod.mobility.singleNodeClaims)
         let sharing: [PodDescription] = pods(on: pod.nodeName ?? "").filter {
             !$0.isBeingDeleted && $0.name.namespace == pod.name.namespace
                 && !claims.isDisjoint(with: $0.mobility.singleNodeClaims)
         }
         // A neighbor without such a rule can go first, and then attracts the others.
-        guard isTied(pod), let needed = requiredPods(of: pod, onlyOn: drained),
-            needed.contains(where: { $0.uid == pod.uid }),
-            needed.allSatisfy(isTied)
+        guard let needed = requiredNeighbors(of: pod, onlyOn: drained), needed.contains(where: { $0.uid == pod.uid }),
+            needed.allSatisfy(\.requiresNeighbor)
         else { return sharing }
         return sharing + needed
     }
 
-    /// The pods that its required affinity selects; nil if one runs on another node.
-    private func requiredPods(of pod: PodDescription, onlyOn drained: Set<String>) -> [PodDescription]? {
+    /// The pods of which one must share its node; nil if it needs none, or one runs on another node.
+    private func requiredNeighbors(of pod: PodDescription, onlyOn drained: Set<String>) -> [PodDescription]? {
+        guard pod.requiresNeighbor else { return nil }
         let selections: [PodSelection] = pod.interPodRules.affinity.map { interPod.selection(of: $0) }
         var found: [PodDescription] = []
         for other in pods.values.lazy.map(\.description) where !other.isBeingDeleted {

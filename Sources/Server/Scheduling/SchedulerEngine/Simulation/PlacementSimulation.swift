@@ -15,7 +15,7 @@ public struct PlacementSimulation: ~Copyable {
         public var message = ""
     }
 
-    private(set) var engine: SchedulerEngine
+    private var engine: SchedulerEngine
     private let facts: PlanFacts
     private var outcomes: [PodName: Outcome] = [:]
     /// The pods in `outcomes`, in the order in which they began to look for a node.
