@@ -204,3 +204,42 @@ def test_a_changed_value_is_rendered_twice_and_the_checkout_is_locked(tmp_path):
     path = f"{tmp_path}/bin:{os.environ['PATH']}"
     done = change.run("--base", "HEAD", "--allow-plugins", program="martlet", command="diff", path=path)
     assert "port=81" in done.stdout and (tmp_path / "calls").read_text().split() == ["1", "1"]
+
+
+def test_a_named_directory_includes_what_it_deploys(tmp_path):
+    old = {
+        **chart("web", a=CLAIM, b="{{ if .Release.IsUpgrade }}a{{ end }}"),
+        ".git/HEAD": "",
+        "cluster/web.yaml": custom("Application", "web", source={"repoURL": URL, "path": "web"}),
+    }
+    edits = {"web/templates/a.yaml": "", "web/templates/b.yaml": "{{ if .Release.IsUpgrade }}b{{ end }}"}
+    change = Change(tmp_path, old, edits)
+    assert change.objects("cluster") == [REMOVED_CLAIM] and "web/templates/b.yaml" in change.uncompared()
+
+
+@pytest.mark.parametrize(
+    ("file", "name", "prunes"), [("test/b.yaml", "a", True), ("live/a.yaml", "b", True), ("new/a.yaml", "a", False)]
+)
+def test_a_deployment_of_another_cluster_or_parent_prunes(tmp_path, file, name, prunes):
+    old = {"live/a.yaml": flux("a", "a"), "test/a.yaml": service(), "a/db.yaml": flux("db", "db"), "db/a.yaml": CLAIM}
+    done = Change(tmp_path, old, {"live/a.yaml": None} | {file: flux(name, "a")}).diff()
+    assert done.returncode == prunes and ("destructive" in done.stderr) == prunes
+
+
+def test_reordered_sources_prune_nothing(tmp_path):
+    old, new = (
+        {"a.yaml": custom("Application", "a", sources=[{"repoURL": URL, "path": path} for path in paths])}
+        for paths in ("ab", "ba")
+    )
+    [changed] = Change(tmp_path, {**old, "a/a.yaml": CLAIM, "b/a.yaml": service()}, new).objects()
+    assert changed.startswith("changed Application")
+
+
+@needs_landlock
+def test_the_charts_of_a_kustomization_are_cached(tmp_path):
+    publish(tmp_path / "site", WEB_VERSIONS)
+    with serving(tmp_path / "site") as (url, _):
+        top = f"helmCharts: [{{name: web, repo: '{url}', version: %s, valuesInline: {{port: 81}}}}]"
+        change = Change(tmp_path, *({"a/kustomization.yaml": top % version} for version in WEB_VERSIONS))
+        assert change.objects("--allow-network") == [REMOVED_CLAIM]
+    assert change.objects() == [REMOVED_CLAIM] and change.uncompared() == []

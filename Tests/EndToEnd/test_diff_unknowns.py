@@ -86,10 +86,10 @@ def test_a_post_renderer_may_patch_what_only_the_cluster_gets(tmp_path):
     assert {line.split()[1] for line in found(tmp_path, files)} == {"not-rendered?"}
 
 
-def test_a_committed_archive_is_rendered_despite_the_lock(tmp_path):
+def test_a_committed_archive_is_rendered_despite_its_version(tmp_path):
     dependency = "dependencies: [{name: web, repository: 'https://example.com', version: %s}]"
     old = {
-        "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n" + dependency % "1.x",
+        "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n" + dependency % "~1.1.0",
         "shop/Chart.lock": dependency % "1.1.0",
         "shop/charts/web-1.0.0.tgz": archive(chart("web")),
     }
@@ -181,3 +181,64 @@ def test_files_that_flux_may_not_get_cause_no_error(tmp_path, source, spec, rule
 def test_what_another_tool_may_complete_is_only_not_rendered(tmp_path, source):
     files = {"a.yaml": application(**source), "web/a.yaml": service(), "web/b.yaml": service("b") + "{{ end }}\n"}
     assert {line.split()[1] for line in found(tmp_path, files)} == {"not-rendered?"}
+
+
+@pytest.mark.parametrize(
+    "old",
+    [
+        chart("web", "a: PLANTED", a=manifest("Secret", "a", 'stringData: {a: {{ print "u:" .Values.a | b64enc }} }')),
+        {
+            "a.yaml": flux("web", "web", postBuild={"substitute": {"A": "PLANTED"}}),
+            "web/a.yaml": manifest("Secret", "a", "stringData: {a: '${A}'}"),
+        },
+        {
+            "web/kustomization.yaml": "resources: [a.yaml]\npatches: [{target: {name: a}, path: b.yaml}]",
+            "web/a.yaml": manifest("Secret", "a", "data: {a: ''}"),
+            "web/b.yaml": "- {op: add, path: /data/a, value: UExBTlRFRA==}",
+        },
+    ],
+)
+def test_the_secrets_of_unchanged_units_are_hidden(tmp_path, old):
+    change = Change(tmp_path, old, {"b/map.yaml": manifest("ConfigMap", "a", "data: {a: PLANTED}")})
+    assert change.objects() and change.new_values() == {"data.a": "(hidden)"}
+
+
+def test_values_in_an_annotation_and_for_k3s_are_hidden(tmp_path):
+    rest = "  annotations: {kubectl.kubernetes.io/last-applied-configuration: PLANTED}\nspec: {valuesContent: PLANTED}"
+    change = Change(tmp_path, {"a.yaml": service()}, {"b.yaml": manifest("HelmChart", "a", rest, "helm.cattle.io/v1")})
+    assert change.objects() and list(change.new_values().values()) == [None, None]
+
+
+def test_validate_quotes_no_value_of_a_secret(tmp_path):
+    files = chart("web", a=manifest("ConfigMap", "{{ .Values.a }}"))
+    files["a.yaml"] = release(valuesFrom=[{"kind": "Secret", "name": "a"}])
+    files["b.yaml"] = manifest("Secret", "a", "stringData: {values.yaml: 'a: PLANTED'}")
+    done = Repository(tmp_path, files).run(".", "--json")
+    assert done.returncode == 1 and "(hidden)" in done.stdout and "PLANTED" not in done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    "helm",
+    [
+        {"valuesObject": {"image": {"tag": "old"}, "key": "old-key"}},
+        {"values": "image: {tag: old}\nkey: old-key"},
+        {"parameters": [{"name": "image.tag", "value": "old"}, {"name": "key", "value": "old-key"}]},
+    ],
+)
+def test_the_tag_of_an_unrendered_release_is_shown(tmp_path, helm):
+    old = application(chart="a", helm=helm)
+    change = Change(tmp_path, {"a.yaml": old}, {"a.yaml": old.replace("old", "new")})
+    assert change.objects() and set(change.new_values().values()) == {"new", None}
+
+
+@pytest.mark.parametrize("file", ["/common.yaml", "../../common.yaml", "$values/common.yaml"])
+def test_an_unrendered_deployment_is_named_for_shared_values(tmp_path, file):
+    source = {"repoURL": URL, "path": "web/{{name}}", "helm": {"valueFiles": [file]}}
+    old = {
+        **chart("web"),
+        "common.yaml": "port: 81",
+        "a/test.yaml": application(helm={"valueFiles": ["/common.yaml"], "values": "port: 1"}),
+        "a/set.yaml": custom("ApplicationSet", "a", generators=[{"git": {}}], template={"spec": {"source": source}}),
+    }
+    change = Change(tmp_path, old, {"common.yaml": "port: 82"})
+    assert change.objects() == [] and change.uncompared() == ["a/set.yaml"]

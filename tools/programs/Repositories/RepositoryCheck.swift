@@ -96,6 +96,9 @@ package struct RepositoryCheck {
     ) async throws -> Results {
         try await using(repository, previous, sources, options) { check in
             try await check.checkUnits()
+            var secrets: [[UInt8]] = try await KnownSecrets.values(in: repository, printing: check.results.quotedValues)
+            if let previous { secrets += KnownSecrets.values(in: previous.repository) }
+            check.results.apply(SecretMask(secrets))
             return check.results
         }
     }
@@ -135,14 +138,16 @@ package struct RepositoryCheck {
         options.changed = nil
         options.allowsEmptyStreams = true
         let previous = try await Repository(options.previous, without: paths, options)
+        let mask = SecretMask(KnownSecrets.values(in: previous))
         for unit in previous.units {
             for case .failure(let problem) in unit.entries {
                 LogOutput.writeLine(
-                    "warning: --previous: \(problem.origin.file):\(problem.origin.line ?? 1): \(problem.message)")
+                    "warning: --previous: \(problem.origin.file):\(problem.origin.line ?? 1): "
+                        + mask.masked(text: problem.message))
             }
             guard unit.needsRendering, !unit.isRendered, !unit.isRemote, let reason = unit.notes.last?.findings.first
             else { continue }
-            LogOutput.writeLine("warning: --previous: \(unit.title(names)): \(reason.message)")
+            LogOutput.writeLine("warning: --previous: \(unit.title(names)): \(mask.masked(text: reason.message))")
         }
         return PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace)
     }

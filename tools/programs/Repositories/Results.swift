@@ -115,6 +115,11 @@ package struct Results {
         ].compactMap(\.self)
     }
 
+    /// The strings that the findings reject.
+    var quotedValues: String { Set(kept.flatMap(\.findings).compactMap(\.value)).joined(separator: "\n") }
+
+    mutating func apply(_ mask: SecretMask) { kept = kept.map(mask.masked(verdict:)) }
+
     func excludes(_ file: String, object: ObjectIdentity?, rule: Rule? = nil) -> Bool {
         !settings.exclusions.isEmpty && settings.excludes(Path(resolving: file), object: object, rule: rule)
     }

@@ -45,11 +45,15 @@ struct ChangedFiles {
             }
     }
 
+    func readers(of file: Path) -> [Unit] {
+        let includers: Set<Path> = repository.includers(of: file)
+        return units.filter { includers.contains($0.unit.file) || $0.inputs.contains(file) }.map(\.unit)
+    }
+
     func use(of file: Path) -> Use {
         if sources.contains(file) { return .reachesObject }
         if unrenderedSources.contains(file) { return .inFailedUnit }
-        let includers: Set<Path> = Chart.leavesUnread(file) ? [] : repository.graph.includers(of: [file])
-        let users: [Unit] = units.filter { includers.contains($0.unit.file) || $0.inputs.contains(file) }.map(\.unit)
+        let users: [Unit] = readers(of: file)
         guard let first = users.first else {
             let hasValues: Bool = file.exists && ValuesFiles.has(file)
             return hasValues ? .withoutObject(reason: "no release uses these values", remedy: Self.remedy) : .unused

@@ -14,6 +14,14 @@ struct ObjectKey: Hashable {
         self.namespace = !isNamespaced ? "" : object.namespace.isEmpty ? namespace : object.namespace
         name = object.name
     }
+
+    /// Removes the hash that kustomize appends to the name of a generated object, but not its hyphen.
+    static func withoutHash(_ name: String) -> String {
+        guard let hash = name.split(separator: "-").last, hash.count == 10,
+            hash.allSatisfy({ "2456789bcdfghkmt".contains($0) })
+        else { return name }
+        return String(name.dropLast(hash.count))
+    }
 }
 
 /// Finds the earlier version of each object in the unit at the same place of an earlier tree.
@@ -37,6 +45,10 @@ struct PreviousVersions {
     /// The indices of the earlier units, by the IDs that they would have now.
     private var indices: [Unit.ID: Int] = [:]
     private var byUnit: [Int: Objects] = [:]
+    /// The objects of all sources of each deployment.
+    private var byDeployment: [Unit.ID: Objects] = [:]
+    /// The directories of the layout that have objects in both versions, and so are not renamed.
+    private let keptDirectories: Set<Path>
     /// The objects of units that no longer exist, for units that have moved.
     private var unmatched: Objects = [:]
     /// The objects of named files, which have no place.
@@ -46,6 +58,8 @@ struct PreviousVersions {
         repository = previous
         self.trees = trees
         self.namespace = namespace
+        keptDirectories = Set(Self.directories(of: current)).intersection(
+            Self.directories(of: previous).map { trees.current($0) })
         let existing = Set(current.units.filter { !$0.isNamed && (!$0.entries.isEmpty || $0.needsRendering) }.map(\.id))
         for (index, unit) in previous.units.enumerated() {
             let id: Unit.ID = trees.current(unit.id)
@@ -54,6 +68,9 @@ struct PreviousVersions {
             for case (let entry, .success(let manifest)) in unit.entries.enumerated() where unit.isAsApplied {
                 let object = Object(position: Position(unit: index, entry: entry), manifest: manifest)
                 objects[key(of: manifest, in: unit), default: []].append(object)
+            }
+            if let whole = unit.deploymentID {
+                byDeployment[trees.current(whole), default: [:]].merge(objects, uniquingKeysWith: +)
             }
             if unit.isNamed {
                 named = objects
@@ -65,17 +82,19 @@ struct PreviousVersions {
         }
     }
 
+    private static func directories(of repository: Repository) -> [Path] {
+        (repository.units + repository.outsideUnits).filter { !$0.entries.isEmpty || $0.needsRendering }.map {
+            ($0.ancestors.first ?? $0.id).directory
+        }
+    }
+
     /// Returns the earlier version of a unit.
     func unit(_ id: Unit.ID) -> Unit? { indices[id].map { repository.units[$0] } }
 
     func key(of manifest: Manifest, in unit: Unit) -> ObjectKey {
         var object: ObjectIdentity = manifest.identity
-        // kustomize appends a hash of the content to the name of a generated object.
-        if !unit.kustomizations.isEmpty, ["ConfigMap", "Secret"].contains(object.qualifiedKind),
-            let hash = object.name.split(separator: "-").last, hash.count == 10,
-            hash.allSatisfy({ "2456789bcdfghkmt".contains($0) })
-        {
-            object.name = String(object.name.dropLast(hash.count))
+        if !unit.kustomizations.isEmpty, ["ConfigMap", "Secret"].contains(object.qualifiedKind) {
+            object.name = ObjectKey.withoutHash(object.name)
         }
         return ObjectKey(object, namespace: unit.namespace ?? namespace)
     }
@@ -84,12 +103,14 @@ struct PreviousVersions {
     func objects(for unit: Unit) -> [Int: Object] {
         guard unit.isAsApplied else { return [:] }
         let own: Objects? = indices[unit.id].flatMap { byUnit[$0] }
+        let whole: Objects = unit.deploymentID.flatMap { byDeployment[$0] } ?? [:]
         var taken: Set<Position> = []
         var found: [Int: Object] = [:]
         for case (let index, .success(let manifest)) in unit.entries.enumerated() {
             let key: ObjectKey = key(of: manifest, in: unit)
-            let moved: [Object]? = unmatched[key]?.filter { Self.mayBecome(repository.units[$0.position.unit], unit) }
-            let candidates: [Object] = (own == nil ? moved : own?[key]) ?? named[key] ?? []
+            let moved: [Object]? = unmatched[key]?.filter { mayBecome(repository.units[$0.position.unit], unit) }
+            let same: [Object]? = own?[key] ?? whole[key]
+            let candidates: [Object] = same ?? (own == nil ? moved : nil) ?? named[key] ?? []
             func likeness(_ other: Object) -> (Int, Int) {
                 let names = zip(other.manifest.origin.file.utf8.reversed(), manifest.origin.file.utf8.reversed())
                 return (names.prefix { $0 == $1 }.count, other.manifest.bytes == manifest.bytes ? 1 : 0)
@@ -125,12 +146,22 @@ struct PreviousVersions {
             || annotations?["kustomize.toolkit.fluxcd.io/force"]?.text?.lowercased() == "enabled"
     }
 
+    /// Whether an object that leads to the earlier deployment is deleted, and takes the deployed objects with it.
+    private func isPruned(_ old: Unit, despite new: Unit) -> Bool {
+        guard let before = old.ancestors.first else { return false }
+        guard let after = new.ancestors.first else { return old.deployment?.orphans == false }
+        let places: Set<Path> = [trees.current(before.directory), after.directory]
+        // Another directory or environment can be another cluster.
+        let isSameStart: Bool =
+            (places.count == 1 || places.isDisjoint(with: keptDirectories))
+            && old.deployer?.values.map(\.name) == new.deployer?.values.map(\.name)
+        let keptCount: Int = isSameStart ? zip(old.owners, new.owners).prefix { $0.isSame(as: $1) }.count : 0
+        return keptCount < old.owners.count && !old.owners[keptCount...].contains(where: \.orphans)
+    }
+
     /// The releases of a chart have the same objects, so a new environment must not pass for a removed one.
-    private static func mayBecome(_ old: Unit, _ new: Unit) -> Bool {
-        // A deployment of another name prunes the objects, and creates them again.
-        if old.release == nil, old.deployment?.orphans == false, old.deployment?.title != new.deployment?.title {
-            return false
-        }
+    private func mayBecome(_ old: Unit, _ new: Unit) -> Bool {
+        guard !isPruned(old, despite: new) else { return false }
         guard let before = old.release, let after = new.release, old.variant != new.variant else { return true }
         return before.isDeployment == after.isDeployment && before.name == after.name
             && before.values.map(\.name) == after.values.map(\.name)

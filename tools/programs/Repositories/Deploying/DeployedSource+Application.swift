@@ -9,6 +9,7 @@ extension DeployedSource {
         return (several.isEmpty ? [spec.map("source")] : several).enumerated().map { index, given in
             var deployed: DeployedSource = self
             deployed.readApplication(given, at: several.isEmpty ? "spec.source" : "spec.sources[\(index)]")
+            deployed.addInputs(namedIn: given)
             return deployed
         }
     }

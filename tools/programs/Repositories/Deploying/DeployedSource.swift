@@ -50,6 +50,7 @@ struct DeployedSource {
         if let set = ApplicationSet(manifest) {
             for gap in set.gaps.sorted() { deployed.leaveOut(gap, at: "spec.generators") }
             deployed.deployment.inputs = set.directories.map { context.deployments.root.appending("./\($0)") }
+            deployed.addInputs(namedIn: deployed.spec)
             return set.applications.map { DeployedSource($0, declaredBy: manifest, context).applicationSources }
                 + (set.gaps.isEmpty ? [] : [[deployed]])
         }
@@ -58,6 +59,7 @@ struct DeployedSource {
         case Deployments.kustomizationKind: deployed.readFluxKustomization()
         default: return [deployed.applicationSources]
         }
+        deployed.addInputs(namedIn: deployed.spec)
         return [[deployed]]
     }
 
@@ -98,6 +100,7 @@ struct DeployedSource {
             release.chart = directory
             return true
         } else if path.isFile, path.name.hasSuffix(".tgz") {
+            deployment.inputs.append(path.resolved)
             leaveOut("its chart is an archive", at: field)
         } else {
             rejectMissing(path, at: field)

@@ -207,10 +207,7 @@ struct DeploymentSearch {
             located.unit = unit.title(renderer.names)
             return located
         }
-        if unit.isUnavailable || unit.hasErrors {
-            attempted.insert(unit.id)
-            unit.isOutside = unit.isOutside && !isNamed(deployed.deployment.file)
-        }
+        if unit.isUnavailable || unit.hasErrors { attempted.insert(unit.id) }
         all.append(unit)
     }
 
@@ -224,6 +221,8 @@ struct DeploymentSearch {
         let place: String = parent.deployment == nil ? start.relative(to: deployment.root) : ""
         unit.variant = "\(parent.variant) \(place) \(deployed.manifest.identity.title) \(number)"
         unit.ancestors = parent.ancestors + [parent.id]
+        unit.owners =
+            parent.owners + [Deployment.Owner(identity: deployed.manifest.identity, orphans: deployment.orphans)]
         unit.deployer = parent.deployer ?? Unit.Deployer(path: start, values: parent.release?.values ?? [])
         if let chart = unit.chart {
             unit.files = all.first { $0.file == chart.file }?.files ?? []
@@ -238,7 +237,9 @@ struct DeploymentSearch {
             selection.has(deployment.file) || deployed.spec["valuesFrom"] != nil && parent.isSelected
             || parent.needsRendering && (parent.mayBeRedefined || selection.hasAll(of: parent))
         unit.isSelected = selection.has(unit)
-        unit.isOutside = !isNamed(unit.directory) && !(unit.isRemote && unit.inputs.contains(where: isNamed))
+        unit.isOutside =
+            parent.isOutside && !isNamed(deployment.file) && !isNamed(unit.directory)
+            && !(unit.isRemote && unit.inputs.contains(where: isNamed))
         return unit
     }
 

@@ -11,9 +11,12 @@ struct DeployedValues {
     private var readers: [String: [ObjectIdentity]] = [:]
 
     private static let valuePaths: [String] = [
-        "spec.values", "spec.postBuild.substitute", "spec.generators", "spec.templatePatch",
+        "spec.values", "spec.postBuild.substitute", "spec.generators", "spec.templatePatch", "spec.valuesContent",
+        "spec.set",
     ]
     private static let sourcePaths: [String] = ["spec.source", "spec.sources", "spec.template.spec", "spec.patches"]
+    /// Has a copy of the whole object.
+    private static let lastAppliedPath = #"metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]"#
 
     init(in search: DeploymentSearch) {
         units = search.units
@@ -29,18 +32,26 @@ struct DeployedValues {
     }
 
     /// Returns the fields of an object, with only the paths of such values.
-    func hiding(_ fields: [FieldChange], of object: ObjectIdentity, in unit: Unit) -> [FieldChange] {
-        if object.kind == "ConfigMap" {
-            // kustomize can add a prefix, a suffix and a hash to the name.
-            let name: String = "-\(object.name)-"
-            let users: [ObjectIdentity] = readers.filter { name.contains("-\($0.key)-") }.flatMap(\.value)
-            guard users.contains(where: { Self.mayHaveSecret($0, among: units) }) else { return fields }
-            return fields.map { $0.isWithin("data") || $0.isWithin("binaryData") ? $0.hidden : $0 }
+    func hiding(_ fields: [FieldChange], of manifest: Manifest, in unit: Unit) -> [FieldChange] {
+        guard mayFeedSecret(manifest.identity, in: unit) else { return fields }
+        return fields.flatMap { field -> [FieldChange] in
+            if field.path == Self.lastAppliedPath { return [field.hidden] }
+            guard field.isWithin("data") || field.isWithin("binaryData") || Self.hasValues(field) else {
+                return [field]
+            }
+            return PublicSettings.visibleParts(of: field, among: fields, in: manifest)
         }
-        guard Deployments.kinds.contains(object.qualifiedKind),
-            Self.mayHaveSecret(object, among: units.filter { $0.ancestors.contains(unit.id) })
-        else { return fields }
-        return fields.map { Self.hasValues($0) ? $0.hidden : $0 }
+    }
+
+    private func mayFeedSecret(_ object: ObjectIdentity, in unit: Unit) -> Bool {
+        if object.kind == "ConfigMap" {
+            let names: Set<String> = [object.name, String(ObjectKey.withoutHash(object.name).dropLast { $0 == "-" })]
+            return names.flatMap { readers[$0] ?? [] }.contains { Self.mayHaveSecret($0, among: units) }
+        }
+        // The charts that k3s installs are not rendered.
+        if object.group == "helm.cattle.io" { return true }
+        return Deployments.kinds.contains(object.qualifiedKind)
+            && Self.mayHaveSecret(object, among: units.filter { $0.ancestors.contains(unit.id) })
     }
 
     private static func hasValues(_ field: FieldChange) -> Bool {

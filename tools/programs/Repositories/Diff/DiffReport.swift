@@ -45,6 +45,12 @@ package struct DiffReport {
         }
     }
 
+    /// The values of all fields, as JSON.
+    var valuesText: String {
+        let values: [Value] = units.flatMap(\.objects).flatMap(\.fields).flatMap { [$0.old, $0.new].compactMap { $0 } }
+        return Set(values).map { String(decoding: $0.json, as: UTF8.self) }.joined(separator: "\n")
+    }
+
     var groups: [Group] {
         var groups: [Group] = []
         var indices: [[ObjectChange]: Int] = [:]

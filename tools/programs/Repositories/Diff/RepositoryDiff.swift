@@ -71,7 +71,7 @@ package struct RepositoryDiff {
         let changed: [Path] = trees.changedPaths()
         // Within a part of a repository, a unit can depend on a changed file outside of both trees.
         let isWhole: Bool = options.permissions.roots.contains(trees.current)
-        let (current, previous, values, mask) = try await versions(isWhole ? changed : nil, without: catalogs)
+        let (current, previous, values) = try await versions(isWhole ? changed : nil, without: catalogs)
         RepositoryCheck.warnIfUnconfined(current, options)
         let report: DiffReport = try await RepositoryCheck.using(current, previous, sources, options) { check in
             var comparison = UnitComparison(current, previous, values, options.settings)
@@ -79,12 +79,14 @@ package struct RepositoryDiff {
         }
         let files: [Omission] = UncomparedFiles(current: current, previous: previous, options: options)
             .omissions(among: changed, named: named, besides: report)
+        let secrets: [[UInt8]] = try await KnownSecrets.values(in: current, printing: report.valuesText)
+        let mask = SecretMask(secrets + KnownSecrets.values(in: previous.repository))
         return mask.masked(DiffReport(units: report.units, omissions: report.omissions + files))
     }
 
     /// Renders the units that depend on the changed paths.
     private func versions(_ changed: [Path]?, without catalogs: [String]) async throws -> (
-        Repository, PreviousVersions, UnitComparison.Values, SecretMask
+        Repository, PreviousVersions, UnitComparison.Values
     ) {
         var new: RepositoryCheck.Options = options
         new.changed = changed?.map(\.description)
@@ -111,9 +113,8 @@ package struct RepositoryDiff {
         }
         try current.adopt(after)
         try previous.adopt(before)
-        let mask = SecretMask(KnownSecrets.values(in: before) + KnownSecrets.values(in: after))
         let earlier = PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace)
-        return (current, earlier, (old: DeployedValues(in: before), new: DeployedValues(in: after)), mask)
+        return (current, earlier, (old: DeployedValues(in: before), new: DeployedValues(in: after)))
     }
 
     private static func objects(of units: [Unit]) -> [Deployment.Reference: [[UInt8]]] {

@@ -62,10 +62,31 @@ struct SecretMask {
         return DiffReport(units: units, omissions: omissions)
     }
 
+    func masked(verdict: Verdict) -> Verdict {
+        let findings: [Finding] = verdict.findings.map { given in
+            var finding: Finding = given
+            finding.field = masked(text: given.field)
+            finding.path = masked(text: given.path)
+            finding.value = given.value.map(masked(text:))
+            finding.message = masked(text: given.message)
+            finding.suggestion = given.suggestion.map(masked(text:))
+            return finding
+        }
+        var result = Verdict(
+            origin: verdict.origin, identity: verdict.identity.map(masked(identity:)), findings: findings)
+        result.isSkipped = verdict.isSkipped
+        result.unit = verdict.unit
+        return result
+    }
+
+    private func masked(identity given: ObjectIdentity) -> ObjectIdentity {
+        var identity: ObjectIdentity = given
+        identity.name = masked(text: given.name)
+        identity.namespace = masked(text: given.namespace)
+        return identity
+    }
+
     private func masked(object: ObjectChange) -> ObjectChange {
-        var identity: ObjectIdentity = object.identity
-        identity.name = masked(text: identity.name)
-        identity.namespace = masked(text: identity.namespace)
         let fields: [FieldChange] = object.fields.map { given in
             var field: FieldChange = given
             field.path = masked(text: given.path)
@@ -74,7 +95,7 @@ struct SecretMask {
             return field.old == field.new ? field.hidden : field
         }
         return ObjectChange(
-            kind: object.kind, identity: identity, file: object.file, fields: fields,
+            kind: object.kind, identity: masked(identity: object.identity), file: object.file, fields: fields,
             randomFields: object.randomFields.map(masked(text:)),
             marks: object.marks.map { ObjectChange.Mark(kind: $0.kind, message: masked(text: $0.message)) })
     }
@@ -94,7 +115,7 @@ struct SecretMask {
         }
     }
 
-    private func masked(text: String) -> String {
+    func masked(text: String) -> String {
         let bytes = Array(text.utf8)
         var result: [UInt8] = []
         var hiddenEnd = 0

@@ -22,7 +22,10 @@ struct UncomparedFiles {
             for unit in readers[file] ?? [] { changeCounts[unit.id, default: 0] += 1 }
         }
         return files.sorted { $0.description < $1.description }.compactMap { file in
-            guard named.contains(where: { $0.contains(file) }), !options.settings.excludes(file),
+            let isInside: Bool =
+                named.contains { $0.contains(file) }
+                || (new.readers(of: file) + old.readers(of: trees.previous(file))).contains { $0.chart != nil }
+            guard isInside, !options.settings.excludes(file),
                 !reported.contains(current.names[file])
             else { return nil }
             let uses: [ChangedFiles.Use] = [(new, file), (old, trees.previous(file))].filter { $0.1.exists }.map {
@@ -50,7 +53,7 @@ struct UncomparedFiles {
     /// Returns the rendered releases for which the file has changed.
     private func releases(reading file: Path) -> [Unit] {
         guard file.name != "NOTES.txt", options.permissions.permitsReading(file) else { return [] }
-        let includers: Set<Path> = Chart.leavesUnread(file) ? [] : current.graph.includers(of: [file])
+        let includers: Set<Path> = current.includers(of: file)
         let users: [Unit] = current.units.filter {
             $0.isRendered
                 && ($0.chart != nil && includers.contains($0.file) || $0.release?.files.contains(file) == true)

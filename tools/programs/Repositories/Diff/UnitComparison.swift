@@ -214,10 +214,10 @@ struct UnitComparison {
             } else {
                 object.fields = check.validator.fields(of: ClusterCheck.withoutSOPS(manifest))
             }
-            object.fields = values.new.hiding(object.fields, of: manifest.identity, in: unit)
+            object.fields = values.new.hiding(object.fields, of: manifest, in: unit)
             if let before = earlier[entry] {
                 object.fields = values.old.hiding(
-                    object.fields, of: before.manifest.identity, in: old.units[before.position.unit])
+                    object.fields, of: before.manifest, in: old.units[before.position.unit])
             }
             // Without the separator between two documents, an object can have the data of a Secret.
             let isMerged: Bool = [manifest, earlier[entry]?.manifest].contains {

@@ -41,11 +41,11 @@ struct LocalCharts: Sendable {
             if file == "\(name).tgz" { return (file, !isLocal) }
             let version = String(file.dropFirst(name.count + 1).dropLast(4).trimmingPrefix("v"))
             guard file.hasPrefix("\(name)-"), version.first?.isNumber == true else { return nil }
-            // Helm renders a committed archive whatever the lock says. An ignored one is left from an earlier download.
+            // Helm renders a committed archive of any version. An ignored one is left from an earlier download.
             let path: Path = chart.directory.appending("charts/\(file)")
             let isIgnored: Bool = [path, path.parent].contains { Exclusion.gitIgnores($0, permissions) }
-            let wanted: String = isIgnored ? chart.version(of: dependency) ?? constraint : constraint
-            return (file, !isLocal && Self.version(version, matches: wanted) != false)
+            let wanted: String = chart.version(of: dependency) ?? constraint
+            return (file, !isLocal && (!isIgnored || Self.version(version, matches: wanted) != false))
         }
     }
 

@@ -23,10 +23,12 @@ struct Repository {
     /// The units of the layout whose files are deployed.
     private(set) var replaced: Set<Unit.ID> = []
     private(set) var deployedFiles = DeployedFiles([])
+    private(set) var written = WrittenObjects([])
     private let options: RepositoryCheck.Options
     private let layout: Layout
     /// Of the whole repository, also if only a part is named.
     private let wholeLayout: Layout
+    private let wholeGraph: IncludeGraph?
     private let selection: Selection
 
     /// Larger files without objects are data, whose syntax is not checked.
@@ -55,6 +57,7 @@ struct Repository {
         renderer = Renderer(layout, names: names, options)
         let surroundings: Surroundings? = try Surroundings(of: names, without: others, options)
         wholeLayout = surroundings?.layout ?? layout
+        wholeGraph = surroundings?.graph
         selection = Selection(options.changedPaths, [graph] + (surroundings.map { [$0.graph] } ?? []))
         units += surroundings?.units ?? []
         for index in units.indices { units[index].isSelected = selection.has(units[index]) }
@@ -76,6 +79,7 @@ struct Repository {
         units = search.units.filter { !$0.isOutside }
         outsideUnits = search.units.filter(\.isOutside)
         replaced = search.replaced
+        written = search.written
         deployedFiles = DeployedFiles(units)
         restrictLoading(in: wholeLayout)
         try readUnits { !$0.isAsApplied }
@@ -97,6 +101,11 @@ struct Repository {
         return charts.values.flatMap { $0[0].chart?.templates ?? [] }.count {
             !sources.contains(names[$0]) && !options.settings.excludes($0)
         }
+    }
+
+    /// Returns the charts and kustomizations that read a file, also outside the named paths.
+    func includers(of file: Path) -> Set<Path> {
+        Chart.leavesUnread(file) ? [] : graph.includers(of: [file]).union(wholeGraph?.includers(of: [file]) ?? [])
     }
 
     /// Nil for objects that are not applied as they are.

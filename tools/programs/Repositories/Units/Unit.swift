@@ -35,6 +35,8 @@ struct Unit: Sendable {
     var variant = ""
     /// The units whose objects lead to this deployment, from the first on.
     var ancestors: [ID] = []
+    /// The objects that lead to this deployment, from the first to its own.
+    var owners: [Deployment.Owner] = []
     var deployer: Deployer?
     /// Nil for a unit of the layout.
     var deployment: Deployment?
@@ -48,7 +50,7 @@ struct Unit: Sendable {
     var files: [InputFile] = []
     /// False if the unit only supplies definitions and policies.
     var isSelected = true
-    /// Whether the unit is outside the named paths, and is only searched for deployments.
+    /// Whether the unit is neither in the named paths nor deployed from them, and is only searched for deployments.
     var isOutside = false
     var isRendered = false
     /// Whether the last note quotes Helm or kustomize, which can quote any value.
@@ -63,6 +65,10 @@ struct Unit: Sendable {
 
     /// A deployment stays the same unit if its source changes.
     var id: ID { ID(directory: deployment?.root ?? directory, variant: variant) }
+    /// The same for all sources of an Application, whose variants end with their numbers.
+    var deploymentID: ID? {
+        deployment.map { ID(directory: $0.root, variant: String(variant.dropLast { $0.isNumber })) }
+    }
     /// False for a chart or a kustomization that is not rendered, whose files lack their values and patches.
     var isAsApplied: Bool { isRendered == needsRendering }
     var manifests: [Manifest] { entries.compactMap(\.manifest) }
