@@ -210,11 +210,11 @@ def test_values_in_an_annotation_and_for_k3s_are_hidden(tmp_path):
 
 
 def test_validate_quotes_no_value_of_a_secret(tmp_path):
-    files = chart("web", a=manifest("ConfigMap", "{{ .Values.a }}"))
+    files = chart("web", a=manifest("ConfigMap", "{{ .Values.a }}", "  labels: {a: _{{ trunc 5 .Values.a }} }"))
     files["a.yaml"] = release(valuesFrom=[{"kind": "Secret", "name": "a"}])
     files["b.yaml"] = manifest("Secret", "a", "stringData: {values.yaml: 'a: PLANTED'}")
     done = Repository(tmp_path, files).run(".", "--json")
-    assert done.returncode == 1 and "(hidden)" in done.stdout and "PLANTED" not in done.stdout + done.stderr
+    assert done.returncode == 1 and "(hidden)" in done.stdout and "PLANT" not in done.stdout + done.stderr
 
 
 @pytest.mark.parametrize(

@@ -240,7 +240,11 @@ package struct RepositoryCheck {
                 verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }
                 verdict.findings += deployments?.findings(about: manifest) ?? []
             }
-            return unit.isRendered ? sources.located(verdict, of: entry.manifest) : verdict
+            if unit.isRendered { verdict = sources.located(verdict, of: entry.manifest) }
+            if unit.release?.hasSecretValues == true {
+                verdict.findings = verdict.findings.map(SecretMask.withoutValue)
+            }
+            return verdict
         }
     }
 

@@ -48,6 +48,16 @@ struct SecretMask {
         return found
     }
 
+    /// For a rejected string that may be a short or a transformed copy.
+    static func withoutValue(_ given: Finding) -> Finding {
+        guard let value = given.value, !value.isEmpty else { return given }
+        var finding: Finding = given
+        finding.message = forms(of: value).reduce(given.message) { $0.replacing("\"\($1)\"", with: "(hidden)") }
+        finding.value = nil
+        finding.suggestion = nil
+        return finding
+    }
+
     func masked(_ report: DiffReport) -> DiffReport {
         let units: [UnitChange] = report.units.map {
             UnitChange(
