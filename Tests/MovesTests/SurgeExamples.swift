@@ -88,10 +88,10 @@ import Wire
     }
 
     @Test(arguments: try Case.load("detachment")) func byTheReplicaSet(_ example: Case) throws {
-        let record = try #require(Moment("0 old=detached").pod("old").flatMap(DetachmentRecord.init(on:)))
-        var detachment = Detachment(record, startedAt: .zero)
+        let record = try #require(Moment("0 old=detached").pod("old").flatMap(ReplicaSetSurgeRecord.init(on:)))
+        var detachment = ReplicaSetSurge(record, startedAt: .zero)
         let actions: [String] = example.given.map(Moment.init).map { line in
-            let seen = Detachment.Observation(
+            let seen = ReplicaSetSurge.Observation(
                 old: line.pod("old", lease: detachment.lease.renewal(now: line.now)),
                 pods: line.pod("new").map { [$0] } ?? [], failedNodes: [], owner: line.owner, isSourceHealthy: true,
                 isWanted: line.isWanted, probation: .seconds(30))

@@ -70,7 +70,7 @@ struct Components: Sendable {
         let clock: ListeningClock = ListeningClock(time)
         if let timers { services.append(Service(on: .everyMember) { await timers.feed(clock, time) }) }
         if settings.runsControllers {
-            let succession: Succession? = timers.map { Succession(clock: clock, store: $0) }
+            let succession: TimerHandover? = timers.map { TimerHandover(clock: clock, store: $0) }
             services.append(
                 exclusive(as: "kube-controller-manager") { await (controllers ?? makeControllers(succession)).run() }
                     .guarded(as: "controller-manager"))
@@ -120,7 +120,7 @@ struct Components: Sendable {
                 holder: settings.name, work: work))
     }
 
-    private func makeControllers(_ succession: Succession?) -> ControllerSet {
+    private func makeControllers(_ succession: TimerHandover?) -> ControllerSet {
         var controllerSettings = settings.controllers
         controllerSettings.succession = succession
         controllerSettings.rootCertificates = String(decoding: identity?.authorityPEM ?? [], as: UTF8.self)

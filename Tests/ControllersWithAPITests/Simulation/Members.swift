@@ -21,7 +21,7 @@ final class Members: TimerStore {
     }
 
     func lead(term: Int, _ settings: inout ControllerSettings) {
-        settings.succession = Succession(clock: clocks[term % clocks.count], store: self)
+        settings.succession = TimerHandover(clock: clocks[term % clocks.count], store: self)
     }
 
     func read() -> [TimerRecord] { records.withLock { Array($0.values) } }

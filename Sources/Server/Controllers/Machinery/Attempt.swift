@@ -32,7 +32,7 @@ final class Attempt: Sendable {
         var awaited: String?
         /// The time after which the work would decide otherwise.
         var expiry: Duration?
-        /// The delay of a change that has arrived meanwhile, and that ``Echoes`` has held.
+        /// The delay of a change that has arrived meanwhile, and that ``OwnUpdateFilter`` has held.
         var changeDelay: Duration?
         var exceeded: Budget.Exceeded?
     }

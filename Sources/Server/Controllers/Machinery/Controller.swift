@@ -109,7 +109,7 @@ public struct ControllerSettings: Sendable {
     public var workQueues = WorkQueueMetrics()
     public var metrics: ControllerMetrics = ControllerMetrics()
     /// Nil if timers start again with the controllers.
-    public var succession: Succession?
+    public var succession: TimerHandover?
     /// Returns the budget of one reconcile.
     var makeBudget: @Sendable () -> Budget = { Budget() }
 

@@ -24,7 +24,7 @@ final class ControllerLoop: Sendable {
         var ignored: [MessageType] = []
         var alike: [(type: MessageType, isAlike: Reads.Rules.IsAlike)] = []
         var tables: [TimerTable] = []
-        var echoes: Echoes?
+        var echoes: OwnUpdateFilter?
         var progress: (@Sendable (ObjectKey) -> Int)?
     }
 
@@ -118,7 +118,7 @@ final class ControllerLoop: Sendable {
     /// Lets no update that a reconcile has made wake its own key. For work that leaves no next step to a later reconcile.
     @discardableResult
     func ignoresOwnUpdates() -> ControllerLoop {
-        setup.withLock { $0.echoes = Echoes() }
+        setup.withLock { $0.echoes = OwnUpdateFilter() }
         return self
     }
 

@@ -37,7 +37,7 @@ public final class Registry: Sendable {
     let recipes: RecipeBook
     package let outgoing: OutgoingCalls
     /// Nil if writes are real.
-    let rehearsal: Rehearsal?
+    let rehearsal: RecipeRecorder?
 
     /// The clock, randomness and other inputs of operations.
     public struct Environment: Sendable {
@@ -125,11 +125,12 @@ public final class Registry: Sendable {
     /// Returns a registry for the operations of an atomic batch, which see what the batch has written before.
     package func over(_ batch: AtomicBatch) -> Registry { Registry(self, over: batch, nil, environment) }
 
-    func rehearsing(_ rehearsal: Rehearsal, _ environment: Environment) -> Registry {
+    func rehearsing(_ rehearsal: RecipeRecorder, _ environment: Environment) -> Registry {
         Registry(self, over: nil, rehearsal, environment)
     }
 
-    private init(_ other: Registry, over batch: AtomicBatch?, _ rehearsal: Rehearsal?, _ environment: Environment) {
+    private init(_ other: Registry, over batch: AtomicBatch?, _ rehearsal: RecipeRecorder?, _ environment: Environment)
+    {
         storage = batch.map(ObjectStorage.batch) ?? other.storage
         priorityClasses = other.priorityClasses.over(batch)
         limitRanges = other.limitRanges.over(batch)

@@ -61,7 +61,7 @@ final class EngineDriver {
         /// When the metrics API should be read next; nil if no strategy needs it.
         var readsUsageAt: Duration?
         /// A pod to ask extenders about, for ``Input/advice``.
-        var consultation: Consultation?
+        var consultation: ExtenderQuery?
         /// The new status of the policy, if it has changed.
         var report: PolicyStatus?
         /// The shadow is to become the strategy.

@@ -23,7 +23,7 @@ struct SchedulingProgress {
         case deallocate(claim: PodName, usedBy: Preemption.Pod)
         case reportGroup(GroupReport)
         case publish(PolicyStatus)
-        case consult(Consultation)
+        case consult(ExtenderQuery)
         case load(StrategyPreparation.Request)
         case promote(ShadowPromotion)
         case readUsage(at: Duration)

@@ -2,14 +2,14 @@
 // advice. So they see one pod after another, as they do with kube-scheduler.
 
 /// A pod about which extenders have to be asked.
-public struct Consultation: Equatable, Sendable {
+public struct ExtenderQuery: Equatable, Sendable {
     public var pod: PodName
     public var uid: String
     /// The nodes that pass the engine's own filters.
     public var nodes: [String]
 }
 
-/// What extenders say about the nodes of a ``Consultation``.
+/// What extenders say about the nodes of a ``ExtenderQuery``.
 public struct ExtenderAdvice: Equatable, Sendable {
     /// The nodes that pass, with what is added to their scores.
     public var scores: [String: SaturatingInt] = [:]
@@ -26,7 +26,7 @@ extension SchedulerEngine {
     mutating func consult(about entry: PodEntry) -> SchedulingStep? {
         let nodes: Set<String> = feasibleNodes(for: entry.description.name)
         guard !nodes.isEmpty else { return nil }
-        consultation = Consultation(pod: entry.description.name, uid: entry.description.uid, nodes: nodes.sorted())
+        consultation = ExtenderQuery(pod: entry.description.name, uid: entry.description.uid, nodes: nodes.sorted())
         return .idle(until: nil)
     }
 

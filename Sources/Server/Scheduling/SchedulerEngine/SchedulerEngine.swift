@@ -55,7 +55,7 @@ public struct SchedulerEngine: ~Copyable {
     var pods: [PodName: PodEntry] = [:]
     var groups = PodGroups()
     /// Until ``finishConsultation(_:now:)``, no other pod is decided.
-    public internal(set) var consultation: Consultation?
+    public internal(set) var consultation: ExtenderQuery?
     var devices: DeviceTable
     var deviceChanges = DeviceChanges()
     var deviceCaches = DeviceCaches()

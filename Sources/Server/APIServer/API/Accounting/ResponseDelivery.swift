@@ -63,7 +63,7 @@ private struct CountingWriter: BodyWriter {
 
 extension APIResponse {
     /// Charges the body to its user until the client has received it.
-    mutating func charge(to memory: UserPool, _ place: RequestPlace) {
+    mutating func charge(to memory: UserPool, _ place: RequestSeats) {
         if case .bytes(let bytes) = body {
             guard bytes.count >= ResponseDelivery.countedBytesMin else { return }
             delivery = ResponseDelivery(memory, place.account, reservation: nil, slot: nil)
@@ -80,7 +80,7 @@ extension APIResponse {
     }
 
     /// Lets a watch charge its events itself. Call before the watch may become the stream of a WebSocket.
-    mutating func chargeWatch(to memory: UserPool, _ place: RequestPlace) {
+    mutating func chargeWatch(to memory: UserPool, _ place: RequestSeats) {
         guard case .watch(let feed) = body else { return }
         let delivery = ResponseDelivery(memory, place.account, reservation: place.reservation, slot: place.slot)
         self.delivery = delivery

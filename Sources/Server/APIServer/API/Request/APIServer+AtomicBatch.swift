@@ -30,8 +30,8 @@ extension APIServer {
     }
 
     /// - Parameter given: Nil unless the requests are part of one that has a place.
-    func respond(toAtomic requests: [ObjectRequest], isDryRun: Bool, at given: RequestPlace?) async -> AtomicResponse {
-        var place: RequestPlace? = given
+    func respond(toAtomic requests: [ObjectRequest], isDryRun: Bool, at given: RequestSeats?) async -> AtomicResponse {
+        var place: RequestSeats? = given
         var attemptsLeft: Int = Self.attemptsMax
         while attemptsLeft > 0 {
             let batch = AtomicBatch(over: registry.storage, registry.layout, isDryRun: isDryRun)
@@ -43,7 +43,7 @@ extension APIServer {
 
     /// Returns nil if others have changed the same objects meanwhile.
     private func attempt(
-        _ requests: [ObjectRequest], in batch: AtomicBatch, at place: inout RequestPlace?, _ attemptsLeft: inout Int
+        _ requests: [ObjectRequest], in batch: AtomicBatch, at place: inout RequestSeats?, _ attemptsLeft: inout Int
     ) async -> AtomicResponse? {
         var executed: [ExecutedRequest] = []
         var results = HeldResults(memory: responseMemory)
@@ -87,7 +87,7 @@ extension APIServer {
     ///
     /// - Returns: Whether they still succeed and change nothing, so that the batch can be committed again.
     private func repeatOutdated(
-        _ requests: [ObjectRequest], of batch: AtomicBatch, at place: RequestPlace?,
+        _ requests: [ObjectRequest], of batch: AtomicBatch, at place: RequestSeats?,
         _ executed: inout [ExecutedRequest], _ results: inout HeldResults
     ) async throws(APIError) -> Bool {
         try await registry.confirmNewest()

@@ -22,7 +22,7 @@ private final class WatchSlot: RequestSlot {
 }
 
 /// The place of a request among those in flight.
-struct RequestPlace {
+struct RequestSeats {
     let account: UserAccount
     /// Nil for a request that does not count, or is refused.
     var slot: (any RequestSlot)?
@@ -67,7 +67,7 @@ extension APIServer {
 
     /// Lists and watches also need response memory, as do all requests of a user that is far above its limit. A request
     /// waits for memory without seats, and then queues for seats again.
-    private func place(for request: RequestContext) async -> RequestPlace {
+    private func place(for request: RequestContext) async -> RequestSeats {
         var place = await seat(request)
         guard request.waitsForMemory, place.retryAfterSeconds == nil else { return place }
         let (account, verb) = (place.account, request.target.verb)
@@ -90,14 +90,14 @@ extension APIServer {
         return place
     }
 
-    private func seat(_ request: RequestContext) async -> RequestPlace {
+    private func seat(_ request: RequestContext) async -> RequestSeats {
         // Connections to pods last as long as their clients like.
         guard let flow = limits.flow, !request.target.isLongRunning || request.target.verb == "watch" else {
             let account = UserAccount(request.caller)
             // Without priority and fairness, there are no queues to wait in.
-            guard !request.isPatient else { return RequestPlace(account: account) }
+            guard !request.isPatient else { return RequestSeats(account: account) }
             let slot = limits.slot(for: request.target, of: request.caller)
-            return RequestPlace(account: account, slot: slot, retryAfterSeconds: slot == nil ? 1 : nil)
+            return RequestSeats(account: account, slot: slot, retryAfterSeconds: slot == nil ? 1 : nil)
         }
         let digest = RequestDigest(request.target, by: request.caller, listLimit: request.listLimit)
         let admission = await flow.admit(
@@ -105,9 +105,9 @@ extension APIServer {
         let account = UserAccount(user: request.caller.name, isExempt: admission.isExempt)
         switch admission.result {
         case .refused(let seconds):
-            return RequestPlace(account: account, admission: admission, retryAfterSeconds: seconds)
+            return RequestSeats(account: account, admission: admission, retryAfterSeconds: seconds)
         case .admitted(let seats):
-            return RequestPlace(account: account, slot: slot(seats, flow, request.target, digest), admission: admission)
+            return RequestSeats(account: account, slot: slot(seats, flow, request.target, digest), admission: admission)
         }
     }
 

@@ -130,7 +130,7 @@ extension APIServer {
     }
 
     /// - Parameter place: Nil for a request that needs one of its own.
-    func execute(_ request: ObjectRequest, in batch: AtomicBatch? = nil, at place: RequestPlace? = nil) async
+    func execute(_ request: ObjectRequest, in batch: AtomicBatch? = nil, at place: RequestSeats? = nil) async
         -> ExecutedRequest
     {
         var context = RequestContext(

@@ -43,7 +43,7 @@ struct RequestContext: Sendable {
     /// ``user``, or whom it impersonates. Has no name before that is decided.
     var caller: UserInfo = UserInfo(name: "")
     /// Nil before the request is admitted or refused. The operations of an atomic batch share one.
-    var place: RequestPlace?
+    var place: RequestSeats?
     /// As `Operation.authorizedAt`, for a request that has no operation.
     var authorizedAt: Revision?
     /// Nil until its resource is known.

@@ -4,7 +4,7 @@ import Logging
 import Synchronization
 import Wire
 
-/// The timers of all controllers. With a ``Succession``, they keep running through changes of the leader.
+/// The timers of all controllers. With a ``TimerHandover``, they keep running through changes of the leader.
 ///
 /// The leader stores how long each timer has run when it starts or ends one. The next leader adds the time since it has
 /// seen that write's revision. A timer is therefore never early, and no two clocks are compared.
@@ -32,7 +32,7 @@ final class Timers: Sendable {
         AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     private let isRestored: Latch = Latch()
 
-    init(_ succession: Succession?, time: any TimeSource, logger: Logger, failures: FailureLog) {
+    init(_ succession: TimerHandover?, time: any TimeSource, logger: Logger, failures: FailureLog) {
         clock = succession?.clock ?? ListeningClock(time)
         store = succession?.store
         self.time = time

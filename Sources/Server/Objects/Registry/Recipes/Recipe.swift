@@ -11,7 +11,7 @@ final class Recipe: Sendable {
     let stored: Template
     /// The response, whose last variable is the revision; nil if it is not wanted in JSON.
     let json: Template?
-    let steps: Rehearsal.Steps
+    let steps: RecipeRecorder.Steps
 
     var byteCount: Int { key.count + stored.byteCount + (json?.byteCount ?? 0) }
 
@@ -33,9 +33,9 @@ final class Recipe: Sendable {
         }
         var choices: ServerChoices = choose(seed: seed &+ 1)
         var marked: ServerChoices = choose(seed: seed)
-        guard let real = await Rehearsal.run(operation, at: write.now(values), choices, in: registry),
+        guard let real = await RecipeRecorder.run(operation, at: write.now(values), choices, in: registry),
             real.object.isCanonical, let probe = try? write.replacing(markers, in: operation),
-            let result = await Rehearsal.run(probe, at: write.now(markers), marked, in: registry),
+            let result = await RecipeRecorder.run(probe, at: write.now(markers), marked, in: registry),
             result.steps.annotations == real.steps.annotations
         else { return nil }
         choices.randoms.removeLast(choices.randoms.count - real.steps.randomCount)

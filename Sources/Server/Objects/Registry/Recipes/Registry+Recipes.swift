@@ -97,7 +97,8 @@ extension Registry {
     /// Takes the steps that no recipe can replace, and returns what to store with the object.
     ///
     /// - Returns: nil, before any step, if a mutating webhook or policy selects the object.
-    private func admit(_ object: EncodedObject, _ steps: Rehearsal.Steps, _ operation: Operation) async throws(APIError)
+    private func admit(_ object: EncodedObject, _ steps: RecipeRecorder.Steps, _ operation: Operation)
+        async throws(APIError)
         -> ObjectStorage.Companions?
     {
         func record() throws(APIError) {
@@ -135,7 +136,7 @@ extension Registry {
             _ object: EncodedObject, withGeneralPath write: ScannedWrite, _ operation: Operation,
             _ choices: ServerChoices
         ) async {
-            let expected: Rehearsal.Result? = await Rehearsal.run(
+            let expected: RecipeRecorder.Result? = await RecipeRecorder.run(
                 operation, at: write.now(write.variables), choices, in: self)
             guard expected?.object.bytes != object.bytes, await isUnchanged(since: write.generation) else { return }
             func json(_ object: EncodedObject?) -> String {

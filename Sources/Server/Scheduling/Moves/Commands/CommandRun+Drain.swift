@@ -141,7 +141,7 @@ extension CommandRun {
                 continue
             }
             _ = rebalancer.progress.reject(
-                move, owner: owner, "pod \(move.pod) cannot move to \(move.to)", .ofWay, now: now)
+                move, owner: owner, "pod \(move.pod) cannot move to \(move.to)", .tryNextMethod, now: now)
             lastProgressAt = now
         }
     }

@@ -165,7 +165,7 @@ extension CommandRun {
         if await isConfined(pod) {
             move.surges = true
             let message: String = "\(cause?.explanation ?? "it fits on no other node"), and a new node would not help"
-            rebalancer.progress.unplaced.note(Setback.ofReplacements, of: move, owner: pod.owner, message)
+            rebalancer.progress.unplaced.note(MoveFailure.replacementsFail, of: move, owner: pod.owner, message)
         }
         // Each failed dry run brings the workload closer to its next way.
         while true {

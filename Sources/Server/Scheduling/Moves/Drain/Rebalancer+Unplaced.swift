@@ -65,7 +65,7 @@ extension Rebalancer {
     func awaitsReplacement(beside pod: LeavingPod) async -> Bool {
         let owners: Set<String> = progress.unplaced.disrupted.union([pod.owner]).filter(
             progress.unplaced.getsReplacements)
-        let seconds: Int = Int(Detachment.placementMax.components.seconds)
+        let seconds: Int = Int(ReplicaSetSurge.placementMax.components.seconds)
         return await ask { $0.hasStartingPod(of: owners, pendingSeconds: seconds, $1) } == true
     }
 

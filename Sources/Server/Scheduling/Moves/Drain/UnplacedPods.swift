@@ -4,7 +4,7 @@ import Wire
 
 /// Decides how the pods of `martlet drain` leave that have no target. Its plan and its run ask the same ``way(of:_:accepted:)``.
 ///
-/// A workload's pods move to a target, or else surge as a ``Detachment``, or else are evicted. A ``Setback`` rules out
+/// A workload's pods move to a target, or else surge as a ``ReplicaSetSurge``, or else are evicted. A ``MoveFailure`` rules out
 /// one of these ways for good.
 struct UnplacedPods {
     /// How long an incomplete workload has to recover, and a controller to replace an evicted pod.
@@ -200,12 +200,12 @@ struct UnplacedPods {
         disrupted.insert(owner)
         workloads[owner, default: Workload()].holdsUntil = now + Self.reactionMax
         guard isCertain else {
-            return note(Setback.passing(.zero), of: move, owner: owner, "its eviction gets no response")
+            return note(MoveFailure.passing(.zero), of: move, owner: owner, "its eviction gets no response")
         }
         departures.updateValue(nil, forKey: move.uid)
     }
 
-    mutating func note(_ setback: Setback, of move: PodMove, owner: String, _ message: String) {
+    mutating func note(_ setback: MoveFailure, of move: PodMove, owner: String, _ message: String) {
         var workload: Workload = workloads[owner] ?? Workload()
         defer { workloads[owner] = workload }
         if case .passing = setback {
@@ -214,15 +214,15 @@ struct UnplacedPods {
             guard workload.attempts >= Self.attemptsMax else { return }
         }
         workload.attempts = 0
-        guard setback != .ofPod, setback == .ofAdmission || move.hasTarget || move.surges else {
+        guard setback != .evictionDenied, setback == .replacementDiffers || move.hasTarget || move.surges else {
             keep(move, because: message)
             directEvictions[move.uid] = .denied
             return
         }
         workload.reason = message
         workload.hasTargets = false
-        if !move.hasTarget || setback == .ofReplacements { workload.surges = false }
-        if setback == .ofReplacements { workload.getsReplacements = false }
-        if setback == .ofAdmission { workload.refusal = message }
+        if !move.hasTarget || setback == .replacementsFail { workload.surges = false }
+        if setback == .replacementsFail { workload.getsReplacements = false }
+        if setback == .replacementDiffers { workload.refusal = message }
     }
 }

@@ -23,7 +23,7 @@ struct MoveTerms: Equatable, Sendable {
     var pausesAfterFailedSurge: Bool = true
     /// Whether any 429 and a terminating namespace mean "later", as for `kubectl drain`. Otherwise, only that of a disruption budget does.
     var waitsForWebhooks: Bool = false
-    /// Whether a pod has to leave, so that a ``Setback`` leads to the next way, and pauses nothing.
+    /// Whether a pod has to leave, so that a ``MoveFailure`` leads to the next way, and pauses nothing.
     var triesOtherWays: Bool = false
     /// How long a workload is skipped after a rejection. A command never tries again, so that it ends.
     var skipDuration: Duration = RebalanceProgress.skipDuration
@@ -57,17 +57,17 @@ struct MoveTerms: Equatable, Sendable {
 }
 
 /// What a move that is given up says about further moves of its workload.
-enum Setback: Equatable, Sendable {
+enum MoveFailure: Equatable, Sendable {
     /// It may work after this time.
     case passing(Duration)
     /// Another way to move the pod may work.
-    case ofWay
+    case tryNextMethod
     /// New pods get no node, or do not start, however they are made.
-    case ofReplacements
+    case replacementsFail
     /// The pod may not be evicted.
-    case ofPod
+    case evictionDenied
     /// A replacement would be worse than the pod.
-    case ofAdmission
+    case replacementDiffers
 }
 
 /// What has happened to a move, for its queue.

@@ -233,7 +233,7 @@ extension RebalanceProgress {
         var moves: [PodMove] = []
         for (var move, verdict) in verdicts {
             if case .rejected(let owner, let message) = verdict {
-                outcomes += reject(move, owner: owner, message, .ofWay, now: now)
+                outcomes += reject(move, owner: owner, message, .tryNextMethod, now: now)
             }
             guard case .possible(let owner, let surges) = verdict else { continue }
             move.surges = surges
@@ -292,14 +292,14 @@ extension RebalanceProgress {
     mutating func fail(_ move: PodMove, with error: APIError, now: Timestamp) -> [Outcome] {
         let message = "pod \(move.pod) cannot be evicted: \(error.message)"
         guard terms(of: move).waits(after: error) || error.isNotFound || error.isConflict else {
-            return abandon(move, message, .ofPod, now: now)
+            return abandon(move, message, .evictionDenied, now: now)
         }
         postpone(move, because: message, now: now)
         return []
     }
 
     /// Takes back a move whose first request was rejected, and gives it up.
-    mutating func abandon(_ move: PodMove, _ message: String, _ setback: Setback, now: Timestamp) -> [Outcome] {
+    mutating func abandon(_ move: PodMove, _ message: String, _ setback: MoveFailure, now: Timestamp) -> [Outcome] {
         let owner: String? = running.first { $0.move == move }?.owner
         postpone(move, because: message, now: now)
         return reject(move, owner: owner, message, setback, now: now)
@@ -309,7 +309,7 @@ extension RebalanceProgress {
     ///
     /// - Parameter owner: nil if the pod is gone.
     mutating func reject(
-        _ move: PodMove, owner: String?, _ message: String, _ setback: Setback, now: Timestamp
+        _ move: PodMove, owner: String?, _ message: String, _ setback: MoveFailure, now: Timestamp
     ) -> [Outcome] {
         note(.leftPlan, of: move, now: now)
         guard let owner else { return [] }
@@ -378,7 +378,7 @@ extension RebalanceProgress {
         store(.surging(surge), at: index, now: now)
     }
 
-    mutating func update(_ detachment: Detachment, now: Timestamp) {
+    mutating func update(_ detachment: ReplicaSetSurge, now: Timestamp) {
         guard let index = running.firstIndex(where: { $0.move == detachment.record.move }) else { return }
         store(.detached(detachment), at: index, now: now)
     }
@@ -444,7 +444,7 @@ extension RebalanceProgress {
             return [outcome, .freed(node: move.from)]
         case .giveUp(let message, let setback): return reject(move, owner: entry.owner, message, setback, now: now)
         case .fail(_, let message) where terms.triesOtherWays || move.surges && !terms.pausesAfterFailedSurge:
-            return reject(move, owner: entry.owner, message, .ofReplacements, now: now)
+            return reject(move, owner: entry.owner, message, .replacementsFail, now: now)
         case .fail(let cause, let message):
             failures.fail(entry.owner, cause, message, now: now)
             consolidation.drop()

@@ -9,10 +9,10 @@ import Wire
 struct MoveRejection: Error {
     var cause: APIError
     var message: String
-    var setback: Setback
+    var setback: MoveFailure
 
     /// - Parameter predicate: What cannot happen to the pod.
-    fileprivate init(_ move: PodMove, _ predicate: String, _ cause: APIError, _ setback: Setback) {
+    fileprivate init(_ move: PodMove, _ predicate: String, _ cause: APIError, _ setback: MoveFailure) {
         self.cause = cause
         message = "pod \(move.pod) \(predicate): \(cause.message)"
         // The pod may just have been deleted.
@@ -44,7 +44,7 @@ extension RebalancedCluster {
             trial = try await tryReplacement(of: old, move, terms)
         }
         if let set, !move.hasTarget {
-            let record: DetachmentRecord = DetachmentRecord(move, of: set, pods: [old])
+            let record: ReplicaSetSurgeRecord = ReplicaSetSurgeRecord(move, of: set, pods: [old])
             let patch: Patch = record.detaching(old, from: set, lease: SurgeLease().renewal(now: now))
             try await tryPatch(old, patch, move, "cannot be detached from its ReplicaSet")
         }
@@ -52,7 +52,7 @@ extension RebalancedCluster {
             // That counts when it is the pod's turn.
             if terms.waits(after: error) { return trial }
             let mayPass: Bool = terms.triesOtherWays && !error.isRejection
-            throw MoveRejection(move, "cannot be evicted", error, mayPass ? .passing(.seconds(10)) : .ofPod)
+            throw MoveRejection(move, "cannot be evicted", error, mayPass ? .passing(.seconds(10)) : .evictionDenied)
         }
         return trial
     }
@@ -67,7 +67,7 @@ extension RebalancedCluster {
             move: move, replacement: name, setName: set.metadata.name, setUID: set.metadata.uid, mover: request.mover)
         let ordinary: CoreV1.Pod
         do throws(APIError) { ordinary = try await tryCreation(of: old.replacement(from: set.spec.template)) } catch {
-            throw MoveRejection(move, "cannot be replaced", error, .ofWay)
+            throw MoveRejection(move, "cannot be replaced", error, .tryNextMethod)
         }
         let new: CoreV1.Pod
         do throws(APIError) {
@@ -75,10 +75,10 @@ extension RebalancedCluster {
             // Both the end of a surge and its undoing delete a pod.
             let options: DeleteOptions = DeleteOptions(uid: move.uid, isDryRun: true)
             try await client.delete(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, options)
-        } catch { throw MoveRejection(move, "cannot surge to a named node", error, .ofWay) }
+        } catch { throw MoveRejection(move, "cannot surge to a named node", error, .tryNextMethod) }
         if let loss = new.loss(since: old, besides: ordinary) {
             let cause: APIError = .failure("a pod that Martlet creates would lack \(loss)")
-            throw MoveRejection(move, "cannot surge to a named node", cause, .ofWay)
+            throw MoveRejection(move, "cannot surge to a named node", cause, .tryNextMethod)
         }
         try await tryPatch(old, record.marking(old), move, "cannot be changed")
         // The replacement does not exist yet, so the old pod shows whether a pod may get another controller.
@@ -101,7 +101,7 @@ extension RebalancedCluster {
         }
         guard costs.contains(where: { Int32($0) == Int32.min }) else { return }
         let cause: APIError = .failure("another pod of its ReplicaSet has the lowest pod-deletion-cost")
-        throw MoveRejection(move, "cannot surge to a named node", cause, .ofWay)
+        throw MoveRejection(move, "cannot surge to a named node", cause, .tryNextMethod)
     }
 
     private func tryReplacement(
@@ -116,7 +116,7 @@ extension RebalancedCluster {
         } catch {
             // Only an eviction makes room in a quota.
             guard terms.triesOtherWays, !move.surges || !error.isOfQuota else {
-                throw MoveRejection(move, "cannot be replaced", error, .ofWay)
+                throw MoveRejection(move, "cannot be replaced", error, .tryNextMethod)
             }
             return MoveTrial(doubt: error.isOfQuota ? nil : "its replacement may be rejected: \(error.message)")
         }
@@ -128,7 +128,7 @@ extension RebalancedCluster {
             return MoveTrial(replacement: describe(new), doubt: "it stays if its replacement lacks \(loss)")
         }
         let cause: APIError = .failure("its replacement would lack \(loss); check the mutating webhooks and policies")
-        throw MoveRejection(move, "cannot be replaced", cause, .ofAdmission)
+        throw MoveRejection(move, "cannot be replaced", cause, .replacementDiffers)
     }
 
     private func tryCreation(of pod: CoreV1.Pod) async throws(APIError) -> CoreV1.Pod {
@@ -146,7 +146,7 @@ extension RebalancedCluster {
             _ = try await client.patch(ResourceAddress(of: pod.tree), patch, WriteOptions(isDryRun: true))
         } catch {
             // The kubelet may just have changed the pod.
-            if !error.isConflict { throw MoveRejection(move, predicate, error, .ofWay) }
+            if !error.isConflict { throw MoveRejection(move, predicate, error, .tryNextMethod) }
         }
     }
 }

@@ -14,7 +14,7 @@ struct RunningMove: Equatable, Sendable {
         case wait
         case complete(replacement: String, node: String, isSourceFree: Bool)
         /// The move ends without having done harm.
-        case giveUp(String, Setback)
+        case giveUp(String, MoveFailure)
         case fail(MoveFailures.Cause, String)
         /// The move ends without consequences.
         case forget
@@ -27,7 +27,7 @@ struct RunningMove: Equatable, Sendable {
             .fail(.notAvailable, "the replacement of pod \(move.pod) cannot start: \(reason)")
         }
 
-        static func stays(_ move: PodMove, _ reason: String, _ setback: Setback) -> Step {
+        static func stays(_ move: PodMove, _ reason: String, _ setback: MoveFailure) -> Step {
             .giveUp("pod \(move.pod) has not moved, because \(reason)", setback)
         }
 
@@ -35,7 +35,8 @@ struct RunningMove: Equatable, Sendable {
         static func failure(of new: CoreV1.Pod, replacing old: CoreV1.Pod?, in move: PodMove, age: Duration) -> Step? {
             // Admission may have changed since the dry run.
             if let old, let loss = new.loss(since: old, comparesSecurity: true) {
-                return .stays(move, "its replacement lacks \(loss)", move.hasTarget ? .ofWay : .ofAdmission)
+                return .stays(
+                    move, "its replacement lacks \(loss)", move.hasTarget ? .tryNextMethod : .replacementDiffers)
             }
             if new.hasRestarted { return .restarted(move) }
             return age < responseDurationMax ? nil : new.startFailure.map { .cannotStart(move, $0) }
@@ -55,7 +56,7 @@ struct RunningMove: Equatable, Sendable {
         /// The replacement has been requested, and the old pod leaves after it.
         case surging(Surge)
         /// The old pod has left its ReplicaSet, and is evicted when that has replaced it.
-        case detached(Detachment)
+        case detached(ReplicaSetSurge)
     }
 
     /// When the pods of a surge were read, and what the engine knew then.
@@ -72,7 +73,7 @@ struct RunningMove: Equatable, Sendable {
     var lastRead: Read?
 
     var surge: Surge? { if case .surging(let surge) = phase { surge } else { nil } }
-    var detachment: Detachment? { if case .detached(let detachment) = phase { detachment } else { nil } }
+    var detachment: ReplicaSetSurge? { if case .detached(let detachment) = phase { detachment } else { nil } }
     var lease: SurgeLease? { surge?.lease ?? detachment?.lease }
     /// What the old pod of a surge is waiting for, besides its replacement's start.
     var obstacle: SurgeObstacle? { surge?.obstacle ?? detachment?.obstacle }
@@ -99,13 +100,13 @@ struct RunningMove: Equatable, Sendable {
         case .complete(let replacement, let node, let isSourceFree):
             return .complete(replacement: replacement, node: node, isSourceFree: isSourceFree)
         case .requested where now - startedAt > Self.responseDurationMax:
-            return .giveUp("pod \(move.pod) could not be evicted", .ofWay)
+            return .giveUp("pod \(move.pod) could not be evicted", .tryNextMethod)
         case .starting(let name):
             if case .starting(_, let failure?) = phase { return .cannotStart(move, failure) }
             phase = .starting(replacement: name, failure: nil)
         case .restarted: return .restarted(move)
         case .abandoned:
-            return .giveUp("the move of pod \(move.pod) ended without a replacement", .ofWay)
+            return .giveUp("the move of pod \(move.pod) ended without a replacement", .tryNextMethod)
         case .requested, .awaitsReplacement: break
         }
         let workload: OwnerDescription = owner ?? OwnerDescription(replicas: 1)

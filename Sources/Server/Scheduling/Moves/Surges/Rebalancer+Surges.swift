@@ -23,8 +23,8 @@ extension Rebalancer {
             let surge: Surge = Surge(record, startedAt: now)
             progress.adopt(RunningMove(move: record.move, owner: record.setUID, startedAt: now, phase: .surging(surge)))
         }
-        for record in pods.compactMap(DetachmentRecord.init(on:)) {
-            let phase: RunningMove.Phase = .detached(Detachment(record, startedAt: now))
+        for record in pods.compactMap(ReplicaSetSurgeRecord.init(on:)) {
+            let phase: RunningMove.Phase = .detached(ReplicaSetSurge(record, startedAt: now))
             progress.adopt(RunningMove(move: record.move, owner: record.setUID, startedAt: now, phase: phase))
         }
         return true
@@ -67,7 +67,7 @@ extension Rebalancer {
             if error.isAlreadyExists || error.code == 429 || progress.awaitsQuota(move, after: error, now: now) {
                 return progress.postpone(move, because: message, now: now)
             }
-            if error.isRejection { return report(progress.abandon(move, message, .ofWay, now: now)) }
+            if error.isRejection { return report(progress.abandon(move, message, .tryNextMethod, now: now)) }
             cluster.warn("it is not known whether pod \(move.pod) has a replacement: \(error.message)")
             surge.phase = .requested
         }
@@ -123,9 +123,9 @@ extension Rebalancer {
     func outageObstacle(to move: PodMove, replacedBy new: CoreV1.Pod) async -> SurgeObstacle? {
         let labels: Labels = cluster.describe(new).labels
         guard let lost = await ask({ $0.unacceptedOutage(by: move, replacement: labels, $1) }) else {
-            return SurgeObstacle("the scheduler is stopping", then: .ofPod)
+            return SurgeObstacle("the scheduler is stopping", then: .evictionDenied)
         }
-        return lost.map { SurgeObstacle("its removal would cause downtime of \($0)", then: .ofPod) }
+        return lost.map { SurgeObstacle("its removal would cause downtime of \($0)", then: .evictionDenied) }
     }
 
     /// Returns the result if the surge is over.
@@ -164,7 +164,7 @@ extension Rebalancer {
         } catch {
             guard error.isRejection, ![404, 409, 429].contains(error.code) else { throw error }
             let reason: String = "its replacement cannot be changed: \(error.message)"
-            surge.phase = .undoing(result: .stays(surge.record.move, reason, .ofWay))
+            surge.phase = .undoing(result: .stays(surge.record.move, reason, .tryNextMethod))
         }
     }
 
@@ -173,20 +173,20 @@ extension Rebalancer {
         let move: PodMove = surge.record.move
         surge.phase = await outageObstacle(to: move, replacedBy: new).map { .blocked($0) } ?? .proven
         guard surge.phase == .proven else { return }
-        var refused: (text: String, setback: Setback) = ("it cannot be evicted", .ofPod)
+        var refused: (text: String, setback: MoveFailure) = ("it cannot be evicted", .evictionDenied)
         do throws(APIError) {
             do throws(APIError) { try await cluster.evict(move, isDryRun: true) } catch {
                 guard error.code == 429, progress.terms(of: move).waitsForWebhooks else { throw error }
                 // An operator may be waiting for a real request, as kubectl sends it.
                 return try await cluster.evict(move, isDryRun: false)
             }
-            refused = ("it or its replacement cannot be changed", .ofWay)
+            refused = ("it or its replacement cannot be changed", .tryNextMethod)
             try await handOver(new, marking: old, surge.record)
         } catch {
             if error.isConflict || error.isNotFound { return }
             let reason = "\(refused.text): \(error.message)"
             let waits: Bool = error.code == 429 && progress.terms(of: move).waitsForWebhooks
-            surge.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .ofWay))
+            surge.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .tryNextMethod))
             guard error.isRejection else { throw error }
             if error.code != 429 { surge.phase = .undoing(result: .stays(move, reason, refused.setback)) }
         }

@@ -117,7 +117,7 @@ struct Surge: Equatable, Sendable {
             return .undoing(result: result)
         }
         guard let waited = probation.passedFor(now: now) else { return .starting }
-        let incomplete: SurgeObstacle = SurgeObstacle("its workload is not fully ready", then: .ofWay)
+        let incomplete: SurgeObstacle = SurgeObstacle("its workload is not fully ready", then: .tryNextMethod)
         guard seen.old != nil, let obstacle = seen.isComplete ? obstacle : incomplete else { return .proven }
         guard waited > SurgeObstacle.durationMax, let setback = obstacle.setback else { return .blocked(obstacle) }
         return .undoing(result: .stays(move, obstacle.message, setback))
@@ -166,7 +166,7 @@ struct Surge: Equatable, Sendable {
         if new.hasEnded {
             // Typically, another pod has taken the room, and the kubelet has rejected this one.
             let message = "the replacement of pod \(move.pod) has ended on \(move.to): \(new.status.reason)"
-            return .giveUp(message, .ofWay)
+            return .giveUp(message, .tryNextMethod)
         }
         let old: CoreV1.Pod? = isHandedOver ? nil : seen.old
         if let failure = RunningMove.Step.failure(of: new, replacing: old, in: move, age: now - startedAt) {

@@ -4,9 +4,9 @@ struct SurgeObstacle: Equatable, Sendable {
 
     let message: String
     /// What follows after ``durationMax``; nil for a 429 that is awaited without a limit.
-    let setback: Setback?
+    let setback: MoveFailure?
 
-    init(_ message: String, then setback: Setback?) {
+    init(_ message: String, then setback: MoveFailure?) {
         self.message = message
         self.setback = setback
     }

@@ -130,6 +130,6 @@ extension CoreV1.Pod {
     /// The pod that `martlet drain` or `martlet rebalance` is replacing, if this pod is part of that move.
     package var podMovedByCommand: PodName? {
         SurgeRecord(on: self).flatMap { $0.mover == .command ? $0.move.pod : nil }
-            ?? DetachmentRecord(on: self)?.move.pod
+            ?? ReplicaSetSurgeRecord(on: self)?.move.pod
     }
 }

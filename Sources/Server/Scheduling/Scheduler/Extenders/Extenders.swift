@@ -31,7 +31,7 @@ struct Extenders: Sendable {
 
     // MARK: Filters and scores
 
-    func advice(on asked: Consultation) async -> ExtenderAdvice {
+    func advice(on asked: ExtenderQuery) async -> ExtenderAdvice {
         var advice = ExtenderAdvice()
         let pod: CoreV1.Pod
         do throws(ExtenderFailure) {

@@ -8,7 +8,7 @@ struct ConsolidationPlanner: ~Copyable {
     var trial: TrialMoves
     let limits: ConsolidationLimits
     let facts: PlanFacts
-    let anchors: Anchors
+    let anchors: MoveBlockers
     /// By node.
     let prices: [Double?]
     /// Whether all nodes in use have a price.
@@ -61,7 +61,7 @@ struct ConsolidationPlanner: ~Copyable {
         platforms = engine.mixedPlatforms()
         gpuRows = engine.table.resourceNames.enumerated().filter { $0.element.namesGPUResource }.map(\.offset)
         isPreferred = Array(repeating: true, count: engine.table.slotCount)
-        anchors = Anchors(engine, limits: limits, facts: facts)
+        anchors = MoveBlockers(engine, limits: limits, facts: facts)
         trial = TrialMoves(engine, facts: facts, successor: successor)
         stranding = Stranding(engine.table)
         targetChanges = TargetChanges(engine.classes.values)

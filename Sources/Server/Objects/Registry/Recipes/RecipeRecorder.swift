@@ -17,7 +17,7 @@ struct ServerChoices: Sendable {
 }
 
 /// A create that takes the general path with given inputs, but stores, calls and counts nothing.
-final class Rehearsal: Sendable {
+final class RecipeRecorder: Sendable {
     typealias Measurement = @Sendable (AdmissionMetrics) -> Void
 
     /// What each write that follows the recipe does in addition to filling it in.
@@ -61,7 +61,7 @@ final class Rehearsal: Sendable {
     static func run(_ original: Operation, at now: Timestamp, _ choices: ServerChoices, in registry: Registry) async
         -> Result?
     {
-        let rehearsal: Rehearsal = Rehearsal()
+        let rehearsal: RecipeRecorder = RecipeRecorder()
         var operation: Operation = original
         operation.slot = nil
         operation.audit = rehearsal
@@ -130,7 +130,7 @@ final class Rehearsal: Sendable {
     }
 }
 
-extension Rehearsal: OperationAudit {
+extension RecipeRecorder: OperationAudit {
     /// The log converts the patches of a recipe itself.
     func record(convertedPatch json: [UInt8]) {}
 
@@ -150,7 +150,7 @@ extension Rehearsal: OperationAudit {
 
 extension AdmissionRequest {
     /// Counts something in the metrics of admission, or has the recipe count it for each write.
-    func measure(_ measurement: @escaping Rehearsal.Measurement) {
+    func measure(_ measurement: @escaping RecipeRecorder.Measurement) {
         if let rehearsal = registry.rehearsal {
             rehearsal.add(measurement)
         } else {

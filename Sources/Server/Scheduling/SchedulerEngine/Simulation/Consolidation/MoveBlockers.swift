@@ -1,5 +1,5 @@
 /// What keeps pods and nodes out of one plan, whatever room there is.
-struct Anchors {
+struct MoveBlockers {
     /// All causes, by the number of the pod.
     private var ofPods: [UInt64: [KeptNode.Cause]] = [:]
     /// The pods that are not terminating, by the UID of their controller.

@@ -7,7 +7,7 @@ import Wire
 ///
 /// The old pod gets the Deployment as its controller, so the ReplicaSet creates an ordinary pod, which the cluster's
 /// scheduler places. When that has passed its probation, the old pod is evicted. Otherwise, it is given back.
-struct Detachment: Equatable, Sendable {
+struct ReplicaSetSurge: Equatable, Sendable {
     /// How long a new pod waits for a node, which an autoscaler may have to add.
     static let placementMax: Duration = .seconds(180)
     /// How long giving the old pod back is tried.
@@ -46,7 +46,7 @@ struct Detachment: Equatable, Sendable {
         case end(RunningMove.Step)
     }
 
-    let record: DetachmentRecord
+    let record: ReplicaSetSurgeRecord
     /// When this process began to follow it.
     let startedAt: Timestamp
     var phase: Phase = .starting
@@ -55,7 +55,7 @@ struct Detachment: Equatable, Sendable {
     private var placedAt: Timestamp?
     private var replicas: Int?
 
-    init(_ record: DetachmentRecord, startedAt: Timestamp) {
+    init(_ record: ReplicaSetSurgeRecord, startedAt: Timestamp) {
         self.record = record
         self.startedAt = startedAt
     }
@@ -66,7 +66,7 @@ struct Detachment: Equatable, Sendable {
     var obstacle: SurgeObstacle? {
         switch phase {
         case .blocked(let obstacle): obstacle
-        case .unschedulable: SurgeObstacle("no node has room for its replacement", then: .ofReplacements)
+        case .unschedulable: SurgeObstacle("no node has room for its replacement", then: .replacementsFail)
         case .requested, .starting, .proven, .undoing: nil
         }
     }
@@ -87,7 +87,7 @@ struct Detachment: Equatable, Sendable {
             guard let new, !new.spec.nodeName.isEmpty, result == nil else { return .end(result ?? .forget) }
             return .end(.complete(replacement: new.metadata.name, node: new.spec.nodeName, isSourceFree: false))
         }
-        guard DetachmentRecord(on: old) == record else { return notDetached(now: now) }
+        guard ReplicaSetSurgeRecord(on: old) == record else { return notDetached(now: now) }
         lease.observe(old, now: now)
         if lease.isHeldByOther(now: now) { return seen.isWanted ? .wait : .end(.forget) }
         phase = nextPhase(of: old, new, seen, now: now)
@@ -125,7 +125,8 @@ struct Detachment: Equatable, Sendable {
         -> Action
     {
         guard time <= Self.undoingMax else {
-            return .end(.stays(move, "it cannot be given back to its ReplicaSet; run the command again", .ofPod))
+            return .end(
+                .stays(move, "it cannot be given back to its ReplicaSet; run the command again", .evictionDenied))
         }
         return .giveBack(old, discarding: old.isReady && seen.isSourceHealthy ? replacements : [])
     }
@@ -148,7 +149,7 @@ struct Detachment: Equatable, Sendable {
             let patience: Duration = min(limit, Self.placementMax)
             let reason: String = "its replacement has got no node in \(patience.components.seconds) seconds"
             let detail: String = new.unschedulability.map { " (\($0))" } ?? ""
-            return now - startedAt > patience ? .stays(move, reason + detail, .ofReplacements) : nil
+            return now - startedAt > patience ? .stays(move, reason + detail, .replacementsFail) : nil
         }
         let isLate: Bool = probation.passedFor(now: now) == nil && age > limit + probation.duration
         return isLate ? .late(move, after: limit) : nil

@@ -5,18 +5,18 @@ import Scheduler
 import SchedulerEngine
 import Wire
 
-// Executes what ``Detachment`` decides. As for a ``Surge``, every patch names the version that the decision saw.
+// Executes what ``ReplicaSetSurge`` decides. As for a ``Surge``, every patch names the version that the decision saw.
 
 extension Rebalancer {
     /// Takes the pod of a move that has just begun from its ReplicaSet.
     mutating func detach(_ move: PodMove) async {
-        var detachment: Detachment?
+        var detachment: ReplicaSetSurge?
         do throws(APIError) {
             guard let old = try await cluster.client.pod(named: move.pod), old.metadata.uid == move.uid,
                 let set = try await cluster.client.replicaSet(of: old)
             else { return progress.postpone(move, because: "pod \(move.pod) has changed", now: now) }
             let pods: [CoreV1.Pod] = try await cluster.client.pods(of: set)
-            let new: Detachment = Detachment(DetachmentRecord(move, of: set, pods: pods), startedAt: now)
+            let new: ReplicaSetSurge = ReplicaSetSurge(ReplicaSetSurgeRecord(move, of: set, pods: pods), startedAt: now)
             detachment = new
             try await patch(old, new.record.detaching(old, from: set, lease: new.lease.renewal(now: now)))
         } catch {
@@ -25,7 +25,8 @@ extension Rebalancer {
                 return progress.postpone(move, because: message, now: now)
             }
             if detachment == nil || error.isRejection {
-                let setback: Setback = error.isRejection && error.code != 429 ? .ofWay : .passing(.seconds(10))
+                let setback: MoveFailure =
+                    error.isRejection && error.code != 429 ? .tryNextMethod : .passing(.seconds(10))
                 return report(progress.abandon(move, message, setback, now: now))
             }
             cluster.warn("it is not known whether pod \(move.pod) was detached: \(error.message)")
@@ -36,9 +37,9 @@ extension Rebalancer {
 
     /// Returns the result if the move is over.
     mutating func advance(
-        _ detachment: inout Detachment, _ surroundings: SurgeSurroundings
+        _ detachment: inout ReplicaSetSurge, _ surroundings: SurgeSurroundings
     ) async throws(APIError) -> RunningMove.Step? {
-        let record: DetachmentRecord = detachment.record
+        let record: ReplicaSetSurgeRecord = detachment.record
         let move: PodMove = record.move
         var pods: [CoreV1.Pod]?
         do throws(APIError) {
@@ -52,7 +53,7 @@ extension Rebalancer {
         else {
             return nil
         }
-        let observation: Detachment.Observation = Detachment.Observation(
+        let observation: ReplicaSetSurge.Observation = ReplicaSetSurge.Observation(
             old: old, pods: pods ?? [], failedNodes: failed, owner: cluster.owners?[record.setUID],
             isSourceHealthy: surroundings.isSourceHealthy, isWanted: progress.terms(of: move).isWanted,
             probation: progress.request.probation(of: move, now: now))
@@ -68,24 +69,25 @@ extension Rebalancer {
         return nil
     }
 
-    private mutating func evict(for new: CoreV1.Pod, _ detachment: inout Detachment) async {
+    private mutating func evict(for new: CoreV1.Pod, _ detachment: inout ReplicaSetSurge) async {
         let move: PodMove = detachment.record.move
         detachment.phase = await outageObstacle(to: move, replacedBy: new).map { .blocked($0) } ?? .proven
         guard detachment.phase == .proven else { return }
         switch await evict(move, nil) {
         case .evicted, .notInTurn: break
-        case .unknown: detachment.phase = .blocked(SurgeObstacle("its eviction gets no response", then: .ofPod))
+        case .unknown:
+            detachment.phase = .blocked(SurgeObstacle("its eviction gets no response", then: .evictionDenied))
         case .rejected(let error):
             if error.isNotFound || error.isConflict { return }
             let reason: String = "it cannot be evicted: \(error.message)"
             // An operator that has denied the eviction may remove the pod itself, so the replacement stays for now.
             let waits: Bool = error.code == 429 && progress.terms(of: move).waitsForWebhooks
-            detachment.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .ofPod))
+            detachment.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .evictionDenied))
         }
     }
 
     private func giveBack(
-        _ old: CoreV1.Pod, discarding replacements: [CoreV1.Pod], _ record: DetachmentRecord
+        _ old: CoreV1.Pod, discarding replacements: [CoreV1.Pod], _ record: ReplicaSetSurgeRecord
     ) async throws(APIError) {
         for new in replacements {
             do throws(APIError) { try await patch(new, record.discarding(new)) } catch {

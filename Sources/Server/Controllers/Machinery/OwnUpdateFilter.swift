@@ -6,7 +6,7 @@ import Wire
 /// Keeps the updates of a reconcile from waking its own key.
 ///
 /// An informer can show an update before its response has arrived, so wake-ups are held until the reconcile ends.
-final class Echoes: Sendable {
+final class OwnUpdateFilter: Sendable {
     private struct Held {
         /// The resourceVersions of the updates that have woken the key.
         var versions: [String] = []

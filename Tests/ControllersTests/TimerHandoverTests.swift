@@ -8,7 +8,7 @@ import Wire
 @testable import Controllers
 
 @Suite("What a new leader knows of the past")
-struct SuccessionTests {
+struct TimerHandoverTests {
     @Test("is never too early for a revision, and precise for recent ones")
     func revisions() {
         var time = ListeningTime(uptime: .zero)
@@ -50,7 +50,7 @@ struct SuccessionTests {
         let (writes, feed) = AsyncStream<[String: [UInt8]]>.makeStream()
         let time = ManualTime()
         let timers = Timers(
-            Succession(clock: ListeningClock(time), store: Store(writes: feed)), time: time,
+            TimerHandover(clock: ListeningClock(time), store: Store(writes: feed)), time: time,
             logger: Logger(label: "test"),
             failures: FailureLog(time: time))
         let task = Task { await timers.run() }

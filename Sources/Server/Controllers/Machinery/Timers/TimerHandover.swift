@@ -1,7 +1,7 @@
 public import APIClient
 
 /// What lets the controllers of a new leader continue the timers of the last one.
-public struct Succession: Sendable {
+public struct TimerHandover: Sendable {
     /// It has run on this member since the start of the process.
     let clock: ListeningClock
     let store: any TimerStore

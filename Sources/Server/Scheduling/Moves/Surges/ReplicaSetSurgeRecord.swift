@@ -4,8 +4,8 @@ import Scheduler
 import SchedulerEngine
 import Wire
 
-/// What the old pod of a ``Detachment`` says about it. There is no other state, so any run can end the move.
-struct DetachmentRecord: Equatable, Sendable {
+/// What the old pod of a ``ReplicaSetSurge`` says about it. There is no other state, so any run can end the move.
+struct ReplicaSetSurgeRecord: Equatable, Sendable {
     private static let uidSuffixLength: Int = 8
 
     let move: PodMove
