@@ -15,8 +15,9 @@ extension Duration {
 }
 
 extension HTTPAPIClient {
-    init(ofCommandWith config: Kubeconfig) throws(SettingError) {
-        do throws(TLSError) { try self.init(config, userAgent: "martlet/\(Martlet.version)") } catch {
+    init(ofCommandWith config: Kubeconfig, agentSuffix: String = "") throws(SettingError) {
+        let agent: String = "martlet/\(Martlet.version)\(agentSuffix)"
+        do throws(TLSError) { try self.init(ofCommandWith: config, userAgent: agent) } catch {
             throw SettingError("--kubeconfig", "\(error)")
         }
     }

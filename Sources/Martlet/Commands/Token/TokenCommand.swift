@@ -165,7 +165,7 @@ extension ServerOption {
     ///
     /// - Throws: Errors of `body`; those of the API as ``CommandError`` with their message.
     fileprivate func withClient<Result>(_ body: (HTTPAPIClient) async throws -> Result) async throws -> Result {
-        let client = try HTTPAPIClient(try await config(), userAgent: "martlet")
+        let client = try HTTPAPIClient(ofCommandWith: try await config(), userAgent: "martlet")
         let result: Swift.Result<Result, any Error>
         do { result = .success(try await body(client)) } catch let error as APIError {
             result = .failure(CommandError(error.message))

@@ -1,3 +1,4 @@
+import Posix
 import Synchronization
 public import Transport
 
@@ -9,12 +10,18 @@ public final class ClusterConnection: Sendable {
         var certificatePEM: [UInt8] = []
         var pooled: HTTPClient?
         var multiplexed: MultiplexedClient?
+        var streams: HTTP2Pool?
     }
+
+    private enum Carrier { case http1, oneHTTP2Connection, http2Pool }
+
+    /// They last as long as the process, so a request that a command has abandoned can still end.
+    private static let commandLoops: HTTPClientLoops = HTTPClientLoops(threadCount: 1)
 
     public let config: Kubeconfig
     private let configuration: HTTPClientConfiguration
     private let loops: HTTPClientLoops
-    private let isMultiplexed: Bool
+    private let carrier: Carrier
     private let clients: Mutex<Clients>
 
     /// - Parameter loops: May be shared with other connections.
@@ -29,8 +36,23 @@ public final class ClusterConnection: Sendable {
         self.config = config
         self.configuration = configuration
         self.loops = loops
-        isMultiplexed = false
+        carrier = .http1
         clients = Mutex(Clients(pooled: try HTTPClient(configuration, loops: loops)))
+    }
+
+    /// For commands: a few HTTP/2 connections carry all requests. With a server that has only HTTP/1.1, it uses at most
+    /// half of the files that the process may open.
+    ///
+    /// - Throws: `TLSError` if the certificates or the key are invalid.
+    public init(ofCommandWith config: Kubeconfig, userAgent: String) throws(TLSError) {
+        var configuration: HTTPClientConfiguration = config.configuration
+        configuration.headers.add("user-agent", userAgent)
+        configuration.connectionsMax = min(configuration.connectionsMax, OpenFiles.raiseLimit() / 2)
+        self.config = config
+        self.configuration = configuration
+        loops = Self.commandLoops
+        carrier = .http2Pool
+        clients = Mutex(Clients(pooled: try HTTPClient(configuration, loops: Self.commandLoops)))
     }
 
     /// Has the settings and event loops of `other`, but sends its requests over one HTTP/2 connection of its own, as
@@ -39,12 +61,18 @@ public final class ClusterConnection: Sendable {
         config = other.config
         configuration = other.configuration
         loops = other.loops
-        isMultiplexed = true
+        carrier = .oneHTTP2Connection
         clients = Mutex(Clients())
     }
 
     /// Closes all connections and ends the event loops. Must be called once for all that share them.
     public func shutdown() async {
+        guard carrier != .http2Pool else {
+            let last: Clients = clients.withLock { $0 }
+            last.pooled?.retire()
+            await last.streams?.close()
+            return
+        }
         if let pooled = clients.withLock({ $0.pooled }) { await pooled.shutdown() } else { await loops.shutdown() }
     }
 
@@ -56,8 +84,15 @@ public final class ClusterConnection: Sendable {
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         try await config.send(request, mayRepeat: upload == nil, status: \HTTPClientResponse.status) {
             request, credential throws(HTTPClientError) in
-            if isMultiplexed, upload == nil {
+            if carrier == .oneHTTP2Connection, upload == nil {
                 return try await client(\.multiplexed, for: credential, MultiplexedClient.init).send(request)
+            }
+            // Only the other client follows redirects.
+            if carrier == .http2Pool, upload == nil,
+                let response = try await client(\.streams, for: credential, HTTP2Pool.init).send(request),
+                !request.isRedirected(by: response.status)
+            {
+                return response
             }
             let pooled = try client(\.pooled, for: credential, HTTPClient.init(_:loops:))
             guard let upload else { return try await pooled.send(request) }

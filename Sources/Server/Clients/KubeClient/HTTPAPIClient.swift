@@ -13,6 +13,11 @@ extension RESTClient<ClusterConnection> {
         self.init(try ClusterConnection(config, userAgent: userAgent))
     }
 
+    /// The client of all commands: ``ClusterConnection/init(ofCommandWith:userAgent:)``.
+    public init(ofCommandWith config: Kubeconfig, userAgent: String) throws(TLSError) {
+        self.init(try ClusterConnection(ofCommandWith: config, userAgent: userAgent))
+    }
+
     /// Closes all connections, including those of watches. Must be called once.
     public func shutdown() async { await transport.shutdown() }
 }

@@ -17,7 +17,7 @@ struct Cluster: Sendable {
     static func connect(to kubeconfig: Kubeconfig, _ body: (Cluster) async throws -> Void) async throws {
         let hasBulkService: Bool = try await BulkProbe.findsService(at: kubeconfig)
         let client: HTTPAPIClient
-        do { client = try HTTPAPIClient(kubeconfig, userAgent: userAgent) } catch {
+        do { client = try HTTPAPIClient(ofCommandWith: kubeconfig, userAgent: userAgent) } catch {
             throw CommandError(.usage, "--kubeconfig: \(error)")
         }
         do {

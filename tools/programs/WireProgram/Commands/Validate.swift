@@ -119,7 +119,7 @@ struct Validate: AsyncParsableCommand {
     private func clusterDefinitions() async throws -> [Manifest] {
         let kubeconfig: Kubeconfig = try await cluster.loaded()
         let client: HTTPAPIClient
-        do { client = try HTTPAPIClient(kubeconfig, userAgent: MartletWire.name) } catch {
+        do { client = try HTTPAPIClient(ofCommandWith: kubeconfig, userAgent: MartletWire.name) } catch {
             throw CommandError(.usage, "--kubeconfig: \(error)")
         }
         let objects: [Message]

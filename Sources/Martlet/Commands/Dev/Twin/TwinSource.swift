@@ -75,7 +75,7 @@ struct TwinSource: ParsableArguments {
         do {
             config = try Kubeconfig.load(recognized: path, context: context)
             _ = try await config.credentials.current()
-            client = try HTTPAPIClient(config, userAgent: "martlet/\(Martlet.version)")
+            client = try HTTPAPIClient(ofCommandWith: config, userAgent: "martlet/\(Martlet.version)")
         } catch { throw SettingError("--from", "\(path): \(error)") }
         var twin = Twin(of: config.authority)
         do { try await twin.addAll(listedBy: client) } catch {

@@ -32,6 +32,9 @@ public final class HTTP2Call: Sendable {
     /// Gives up the rest of the response. Whoever waits for it gets an error.
     public func cancel() async { await onLoop { $0.cancel() } }
 
+    /// Gives up the response, including what has arrived.
+    func release() async { await onLoop { $0.release() } }
+
     private func onLoop<Value: Sendable>(_ work: @Sendable (HTTP2ClientStream) async -> Value) async -> Value {
         let stream = stream
         return await connection.onLoop { _ in await work(stream) }

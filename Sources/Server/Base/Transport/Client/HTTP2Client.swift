@@ -79,6 +79,25 @@ public final class HTTP2Client: Sendable {
         return HTTP2Call(connection, stream)
     }
 
+    /// Sends a whole request; nil if the server allows no more concurrent ones on this connection.
+    func sendIfRoom(_ request: HTTPClientRequest) async throws(HTTPClientError) -> HTTP2Call? {
+        var fields: HTTPHeaders = request.headers
+        for (name, value) in commonHeaders where request.headers[name] == nil { fields.add(name, value) }
+        let hasBody: Bool = !request.body.isEmpty
+        if hasBody { fields.add("content-length", "\(request.body.count)") }
+        let begun = await connection.onLoop {
+            [fields, authority] connection -> Result<HTTP2ClientStream, HTTPClientError>? in
+            guard !connection.isFull else { return nil }
+            let begun: Result<HTTP2ClientStream, HTTPClientError> = connection.begin(
+                request.method, target: request.target, authority: authority, headers: fields,
+                timeout: request.timeout, hasBody: hasBody)
+            if hasBody, case .success(let stream) = begun { stream.finish(with: request.body) }
+            return begun
+        }
+        guard let begun else { return nil }
+        return HTTP2Call(connection, try begun.get())
+    }
+
     /// Runs `work` on the connection's thread, so that its calls of this client need not switch threads. It must not block.
     public func onConnectionThread<Value: Sendable>(_ work: @Sendable () async -> Value) async -> Value {
         await connection.onLoop { _ in await work() }

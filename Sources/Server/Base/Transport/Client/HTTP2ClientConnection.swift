@@ -37,13 +37,19 @@ final class HTTP2ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         return failure.map { .failure($0) } ?? .success(())
     }
 
+    /// Whether another request would have to wait for the end of one.
+    var isFull: Bool { streams.count >= session.streamsMax }
+
     /// Begins a request.
     func begin(
-        _ method: HTTPMethod, target: String, authority: String, headers: HTTPHeaders, timeout: Duration?
+        _ method: HTTPMethod, target: String, authority: String, headers: HTTPHeaders, timeout: Duration?,
+        hasBody: Bool = true
     ) -> Result<HTTP2ClientStream, HTTPClientError> {
         guard failure == nil else { return .failure(.refusedRequest) }
         let scheme = tls == nil ? "http" : "https"
-        guard let number = session.begin(method, target: target, scheme: scheme, authority: authority, headers: headers)
+        guard
+            let number = session.begin(
+                method, target: target, scheme: scheme, authority: authority, headers: headers, hasBody: hasBody)
         else {
             return .failure(.refusedRequest)
         }

@@ -33,8 +33,10 @@ internal import CNghttp2
     }
 
     /// Begins a request, and returns its stream; nil if the server accepts no more of them.
-    func begin(_ method: HTTPMethod, target: String, scheme: String, authority: String, headers: HTTPHeaders) -> Int32?
-    {
+    func begin(
+        _ method: HTTPMethod, target: String, scheme: String, authority: String, headers: HTTPHeaders,
+        hasBody: Bool = true
+    ) -> Int32? {
         guard unsafe nghttp2_session_check_request_allowed(raw) != 0 else { return nil }
         var fields: HTTPHeaders = [
             ":method": method.name, ":scheme": scheme, ":path": target, ":authority": authority,
@@ -56,9 +58,18 @@ internal import CNghttp2
         }
         var stream: Int32 = 0
         unsafe HTTP2HeadBlock(trailers: fields).withFields { fields in
-            stream = unsafe nghttp2_submit_request(raw, nil, fields.baseAddress, fields.count, &provider, nil)
+            if hasBody {
+                stream = unsafe nghttp2_submit_request(raw, nil, fields.baseAddress, fields.count, &provider, nil)
+            } else {
+                stream = unsafe nghttp2_submit_request(raw, nil, fields.baseAddress, fields.count, nil, nil)
+            }
         }
         return stream > 0 ? stream : nil
+    }
+
+    /// The number of concurrent requests that the server allows. It is 100 until the server has sent its settings.
+    var streamsMax: Int {
+        Int(unsafe nghttp2_session_get_remote_settings(raw, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS))
     }
 
     deinit { unsafe nghttp2_session_del(raw) }

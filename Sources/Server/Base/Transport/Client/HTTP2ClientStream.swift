@@ -77,6 +77,12 @@ final class HTTP2ClientStream: @unchecked Sendable {
         fail(error)
     }
 
+    /// Like ``cancel(_:)``, but also frees the connection's window of a complete response that nobody has read.
+    func release() {
+        cancel()
+        incoming.fail(.disconnected)
+    }
+
     private func outputGrew() {
         session.resume(number)
         connection?.flushSoon()

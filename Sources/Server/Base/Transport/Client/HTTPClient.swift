@@ -72,9 +72,7 @@ public final class HTTPClient: Sendable {
     private static let redirectsMax: Int = 10
 
     private func redirection(of request: HTTPClientRequest, by response: HTTPClientResponse) -> String? {
-        guard (307...308).contains(response.status) || (301...303).contains(response.status) && request.method == .get,
-            let location = response.headers["location"]
-        else { return nil }
+        guard request.isRedirected(by: response.status), let location = response.headers["location"] else { return nil }
         let origin: String = "\(tlsContext == nil ? "http" : "https")://\(request.headers["host"] ?? authority)"
         let standardPort: String = tlsContext == nil ? ":80" : ":443"
         let short: String = origin.hasSuffix(standardPort) ? String(origin.dropLast(standardPort.count)) : origin

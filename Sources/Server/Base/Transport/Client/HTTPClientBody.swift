@@ -60,7 +60,7 @@ public final class HTTPClientBody: Sendable {
     private func release() {
         switch source {
         case .connection(let incoming, let connection): connection.release(incoming)
-        case .stream(let call): Task { await call.cancel() }
+        case .stream(let call): Task { await call.release() }
         }
     }
 }

@@ -83,6 +83,11 @@ public struct HTTPClientRequest: Sendable {
         self.headers = headers
         self.body = body
     }
+
+    /// Whether a response with this status makes a client send the request to another path.
+    package func isRedirected(by status: Int) -> Bool {
+        followsRedirects && ((307...308).contains(status) || (301...303).contains(status) && method == .get)
+    }
 }
 
 /// A response. Its body may still be arriving, as that of a watch does.
