@@ -240,7 +240,7 @@ targets += group(
     [
         module("CommandSupport", uses: "Posix Wire", onCallersExecutor),
         module(
-            "Settle", uses: "APIClient APIErrors CommandSupport Kubernetes Logging Posix Timeouts Wire",
+            "Settle", uses: "APIClient APIErrors CommandSupport Kubernetes Posix Timeouts Wire",
             onCallersExecutor),
         module("SetupFiles", uses: "Posix", onCallersExecutor),
         module(

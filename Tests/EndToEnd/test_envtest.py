@@ -251,3 +251,18 @@ def test_variables_give_a_client_faults(unstarted, monkeypatch):
     maps = "".join(f"---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: m{number}}}}}\n" for number in range(40))
     done = unstarted.kubectl.run("create", "--validate=false", "-f-", stdin=maps)
     assert done.returncode == 1 and "created" in done.stdout and "Error from server" in done.stderr
+    server = unstarted.processes[-1]
+    server.terminate()
+    assert re.search(r"faults: [1-9]\d* with seed 3 for kubectl", server.stderr.read())
+
+
+def test_faults_without_a_client_make_the_stop_time_out(unstarted, monkeypatch):
+    monkeypatch.setenv("MARTLET_ENVTEST_FAULTS", "manager")
+    unstarted.start_etcd()
+    unstarted.start_server()
+    unstarted.kubectl("get", "pods")
+    with unstarted.processes.pop() as server:
+        began = time.monotonic()
+        server.terminate()
+        assert "choose from: kubectl (admin)" in server.stderr.read()
+    assert server.returncode == 1 and time.monotonic() - began > 20

@@ -1,9 +1,11 @@
 """`martlet settle`, on Martlet and on Kubernetes' own API server."""
 
 import contextlib
+import http.server
 import itertools
 import json
 import pathlib
+import ssl
 import subprocess
 import threading
 import time
@@ -11,6 +13,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
+from certificates import make_authority
 from kubectl import Kubectl
 from moving import Cluster, Object, is_ready
 from plane import BIN, ControlPlane
@@ -109,6 +112,9 @@ def test_it_names_what_keeps_changing_and_no_value_of_a_secret(site: Site) -> No
     with repeating(write):
         text, result = site.settle(*RESTLESS), site.settle(*RESTLESS, "--json")
         assert site.settle("--namespace=kube-public", "--for=1s").returncode == 0
+        ignored = ["--ignore=Secret/key", "--ignore=ConfigMap", "--ignore=.status.conditions[*].status"]
+        assert site.settle("--namespace=default", "--for=1s", *ignored).returncode == 0
+    assert "written by" not in text.stdout and "Not checked: authors, and empty or rejected writes" in text.stdout
     assert (text.returncode, result.returncode) == (1, 1), text.stderr + result.stderr
     assert '.status.conditions[type="Ready"].status alternates between "False" and "True"' in text.stdout
     assert ".data.password changes (values hidden)" in text.stdout
@@ -151,6 +157,44 @@ def test_it_replaces_a_sleep(tmp_path: pathlib.Path) -> None:
     )
     assert site.settle("--for=5s").stdout.startswith("At rest: ")
     assert sum(map(is_ready, site.pods())) == 8
+
+
+def test_it_needs_fewer_open_files_than_there_are_kinds(site: Site) -> None:
+    command = ["prlimit", "--nofile=32", BIN / "martlet", "settle", "--kubeconfig", site.kubeconfig, "--for=1s"]
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.returncode == 0 and "between two lists" not in done.stdout, done.stdout + done.stderr
+
+
+def test_a_gateway_needs_neither_http2_nor_watches(tmp_path: pathlib.Path) -> None:
+    documents = {
+        "/apis": {"groups": []},
+        "/api/v1": {"resources": [{"name": "pods", "kind": "Pod", "verbs": ["list", "watch"]}]},
+        "/api/v1/pods": {"apiVersion": "v1", "kind": "PodList", "metadata": {"resourceVersion": "1"}, "items": []},
+    }
+
+    class Gateway(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            found = None if "watch=" in self.path else documents.get(self.path.split("?")[0])
+            body = json.dumps(found).encode()
+            self.send_response(200 if found else 403)
+            self.send_header("Content-Type", "application/json")
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*make_authority(tmp_path, "gateway"))
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Gateway) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        cluster = {"server": f"https://127.0.0.1:{server.server_port}", "insecure-skip-tls-verify": True}
+        contexts = [{"name": "a", "context": {"cluster": "a"}}]
+        config = {"clusters": [{"name": "a", "cluster": cluster}], "contexts": contexts, "current-context": "a"}
+        (tmp_path / "config").write_text(json.dumps(config))
+        command = [BIN / "martlet", "settle", "--kubeconfig", tmp_path / "config", "--for=1ms"]
+        done = subprocess.run(command, capture_output=True, text=True)
+        server.shutdown()
+    assert done.returncode == 0 and "two lists of pods: you may not watch them" in done.stdout, done
 
 
 def test_it_says_what_it_cannot_see(site: Site, tmp_path: pathlib.Path) -> None:

@@ -13,6 +13,8 @@ struct ClusterChangesTests {
     ///     list [OBJECT | OBJECT ...]    a complete list
     ///     put OBJECT                    a watch event
     ///     remove OBJECT
+    ///     ignore RULE                   must come first
+    ///     author NAME                   of the line before; `built-in` is one
     ///     json                          expects the report as JSON
     ///
     /// An object is a kind of `v1`, and its fields in YAML. Its UID is its name, unless it has one. It has a new
@@ -21,24 +23,27 @@ struct ClusterChangesTests {
     func report(_ example: Case) throws {
         var changes = ClusterChanges()
         var isJSON: Bool = false
+        var authors: [UInt64: Author] = [:]
         for (number, line) in example.given.enumerated() {
             let verb: Substring = line.prefix { $0 != " " }
-            let objects: [StoredObject] = try line.dropFirst(verb.count).split(separator: "|").map {
-                try object($0, version: number + 1)
+            let rest = String(line.dropFirst(verb.count + 1))
+            func objects() throws -> [StoredObject] {
+                try rest.split(separator: "|").map { try object($0, version: number + 1) }
             }
-            let effect: ReflectorState.Effect
             switch verb {
-            case "list": effect = .page(objects, isFirst: true, completesAt: ResourceVersion(0))
-            case "put": effect = .put(objects[0])
-            case "remove": effect = .remove(objects[0])
+            case "list": try changes.replace("objects", with: objects(), at: 0, now: .seconds(number))
+            case "put": try changes.apply(.modified(objects()[0]), of: "objects", now: .seconds(number))
+            case "remove": try changes.apply(.deleted(objects()[0]), of: "objects", now: .seconds(number))
+            case "ignore": changes = ClusterChanges(ignoring: [try #require(IgnoreRule(rest))])
+            case "author":
+                let yaml: String = "{author: \(rest), builtIn: \(rest == "built-in")}"
+                authors[UInt64(number)] = Author(try Value(yaml: Array(yaml.utf8)))
             default:
                 try #require(verb == "json")
                 isJSON = true
-                continue
             }
-            try changes.apply(effect, of: "objects", now: .seconds(number))
         }
-        let changing: [ObjectHistory] = changes.histories(since: .zero)
+        let changing: [ObjectHistory] = changes.histories(since: .zero, authors: authors)
         let report = RestReport(
             isAtRest: changing.isEmpty, objectCount: changes.objectCount, changing: changing, unwatched: [])
         let lines: [String] = isJSON ? [report.json] : report.lines(quiet: "3s", timeout: "1m").filter { !$0.isEmpty }

@@ -1,7 +1,6 @@
 import APIClient
 import APIErrors
 import Kubernetes
-import Logging
 import Posix
 import Synchronization
 import Timeouts
@@ -10,131 +9,233 @@ import Wire
 /// Lists and watches all resources of a cluster until they are at rest.
 ///
 /// A watch may be late or broken, and new kinds may appear. So each quiet period is confirmed by new lists.
-package struct RestObserver: Sendable {
-    private final class Shared: Sendable {
-        let changes: Mutex<ClusterChanges> = Mutex(ClusterChanges())
-        let unwatched: Mutex<[String]> = Mutex([])
-    }
+package final class RestObserver: Sendable {
+    private typealias Position = (address: ResourceAddress, version: ResourceVersion)
 
-    let client: any APIClient
-    let namespace: String?
-    let quiet: Duration
+    private let client: any APIClient
+    private let namespace: String?
+    private let quiet: Duration
+    private let rules: [IgnoreRule]
     private let time: SystemTime = SystemTime()
-    private let shared: Shared = Shared()
+    private let state: Mutex<RestState>
 
     private static let ignored: Set<String> = ["events", "events.events.k8s.io", "leases.coordination.k8s.io"]
+    private static let logPath: String = "/martlet/writes"
+    /// Open watches do not count.
+    private static let concurrentRequestsMax: Int = 16
+    private static let pollInterval: Duration = .milliseconds(200)
+    /// For the authors, which are read after the timeout.
+    private static let lastReadTime: Duration = .seconds(10)
 
-    package init(client: any APIClient, namespace: String?, quiet: Duration) {
-        (self.client, self.namespace, self.quiet) = (client, namespace, quiet)
+    package init(client: any APIClient, namespace: String?, quiet: Duration, ignoring rules: [IgnoreRule] = []) {
+        self.client = client
+        self.namespace = namespace
+        self.quiet = quiet
+        self.rules = rules
+        state = Mutex(RestState(ignoring: rules))
     }
 
     package func wait(timeout: Duration) async throws(APIError) -> RestReport {
         let start: Duration = time.uptime
-        let end: APIError?? = await within(timeout) {
+        let end: APIError?? = await within(timeout) { [self] in
             do throws(APIError) { try await observe() } catch { return error }
             return nil
         }
         if case let error?? = end { throw error }
-        let changes: ClusterChanges = shared.changes.withLock { $0 }
-        let isAtRest: Bool = end != nil
-        let changing: [ObjectHistory] = isAtRest ? [] : changes.histories(since: min(start + timeout / 2, changes.last))
-        guard isAtRest || !changing.isEmpty else {
-            let late: String = changes.unlisted.sorted().prefix(3).joined(separator: ", ")
-            throw .failure(
-                late.isEmpty
-                    ? "nothing has changed, but the server has not confirmed that in time; check it, or raise --timeout"
-                    : "\(late) could not be listed in time; check the server, or raise --timeout")
-        }
-        return RestReport(
-            isAtRest: isAtRest, objectCount: changes.objectCount, changing: changing,
-            unwatched: shared.unwatched.withLock { $0 })
+        let seen: RestState = state.withLock { $0 }
+        let now: Duration = time.uptime
+        let authors: [UInt64: Author] = end == nil ? await self.authors(in: seen) : [:]
+        var report: RestReport = try seen.report(
+            isAtRest: end != nil, quiet: quiet, time: start...now, authors: authors)
+        report.unchecked += rules.map { "\($0.text) (--ignore)" }
+        return report
     }
 
     /// Returns when the cluster is at rest, or the task is cancelled.
     private func observe() async throws(APIError) {
-        var isAtRest: Bool = false
-        while !isAtRest, !Task.isCancelled {
-            let addresses: [ResourceAddress] = try await resources()
-            shared.changes.withLock { $0.expectLists(of: addresses.map(\.type.qualifiedResource)) }
-            isAtRest = await withTaskGroup { group in
-                for address in addresses { group.addTask { await follow(address) } }
-                defer { group.cancelAll() }
-                return await waitForQuiet()
-            }
+        var addresses: [ResourceAddress] = try await resources()
+        try await checkNamespace()
+        await readLog(isFirst: true)
+        while !Task.isCancelled {
+            let start: Duration = time.uptime
+            let positions: [Position] = try await list(addresses)
+            await readLog()
+            if state.withLock({ $0.failures.isEmpty && $0.isQuiet(for: quiet, at: start) }) { return }
+            await watchUntilQuiet(from: positions)
+            // Over HTTP/1.1, the watches may have taken all connections, which are still closing.
+            if state.withLock({ !$0.unwatched.isEmpty }) { _ = await pause() }
+            addresses = try await resources()
         }
     }
 
-    private func follow(_ address: ResourceAddress) async {
-        // Failed requests are repeated, and the result names what could not be listed.
-        var logger = Logger(label: "settle")
-        logger.logLevel = .error
-        await Reflector(address, client: client, time: time, logger: logger).runOrReportEmpty {
-            effect throws(APIError) in
-            try shared.changes.withLock { changes throws(APIError) in
-                try changes.apply(effect, of: address.type.qualifiedResource, now: time.uptime)
+    /// What a cancelled task sees is no fact about the cluster.
+    private func update(_ change: (inout RestState) -> Void) {
+        if !Task.isCancelled { state.withLock { change(&$0) } }
+    }
+
+    // MARK: Lists and watches
+
+    private func list(_ addresses: [ResourceAddress]) async throws(APIError) -> [Position] {
+        var positions: [Position] = []
+        var failures: [String: String] = [:]
+        for (address, result) in zip(addresses, await Self.concurrently(addresses, list(all:))) {
+            let resource: String = address.type.qualifiedResource
+            do throws(APIError) { positions.append((address, try result.get())) } catch {
+                switch error.code {
+                case 403: update { $0.unlisted[resource] = "you may not list them" }
+                case 404, 405: update { $0.unlisted[resource] = "they are not served" }
+                default: failures[resource] = error.message
+                }
             }
+        }
+        guard !positions.isEmpty || !failures.isEmpty else {
+            throw .failure("you may list nothing here; try --namespace, or another user")
+        }
+        update {
+            $0.failures = failures
+            $0.isListed = true
+        }
+        return positions
+    }
+
+    private func list(all address: ResourceAddress) async throws(APIError) -> ResourceVersion {
+        var page: ObjectList = try await client.list(address, ListOptions(limit: 500))
+        var items: [StoredObject] = page.items
+        while let token = page.continuation {
+            page = try await client.list(address, ListOptions(limit: 500, continuation: token))
+            items += page.items
+        }
+        try state.withLock { state throws(APIError) in
+            try state.changes.replace(
+                address.type.qualifiedResource, with: items, at: page.resourceVersion.revision, now: time.uptime)
+        }
+        return page.resourceVersion
+    }
+
+    private func watchUntilQuiet(from positions: [Position]) async {
+        update { $0.unwatched = [:] }
+        await withDiscardingTaskGroup { group in
+            for first in stride(from: 0, to: positions.count, by: Self.concurrentRequestsMax) {
+                let some: [Position] = Array(positions[first...].prefix(Self.concurrentRequestsMax))
+                for (position, opened) in zip(some, await Self.concurrently(some, watch(from:))) {
+                    group.addTask { await self.follow(opened, from: position) }
+                }
+            }
+            await waitForQuiet()
+            group.cancelAll()
         }
     }
 
-    /// Returns true if the quiet period had passed before this round's lists began, and they have found no change.
-    private func waitForQuiet() async -> Bool {
+    private func watch(from position: Position) async throws(APIError) -> any WatchStream {
+        try await client.watch(position.address, WatchOptions(resourceVersion: position.version))
+    }
+
+    /// After an error, the next list finds what has changed.
+    private func follow(_ opened: Result<any WatchStream, APIError>, from start: Position) async {
+        let resource: String = start.address.type.qualifiedResource
+        var position: Position = start
+        do throws(APIError) {
+            var stream: any WatchStream = try opened.get()
+            defer { stream.cancel() }
+            while true {
+                while let event = await stream.next() {
+                    try state.withLock { state throws(APIError) in
+                        try state.changes.apply(event, of: resource, now: time.uptime)
+                    }
+                    position.version = event.position ?? position.version
+                }
+                guard await pause() else { return }
+                stream = try await watch(from: position)
+            }
+        } catch {
+            update { $0.unwatched[resource] = error.code == 403 ? "you may not watch them" : error.message }
+        }
+    }
+
+    private func waitForQuiet() async {
         let start: Duration = time.uptime
         var reportAt: Duration = start + .seconds(10)
-        while (try? await time.sleep(for: .milliseconds(20))) != nil {
-            let (isListed, last): (Bool, Duration) = shared.changes.withLock { ($0.unlisted.isEmpty, $0.last) }
-            if isListed, time.uptime >= last + quiet { return start >= last + quiet }
-            guard time.uptime >= reportAt else { continue }
-            let count: Int = shared.changes.withLock { $0.histories(since: reportAt - .seconds(10)).count }
+        while await pause() {
+            await readLog()
+            let now: Duration = time.uptime
+            // A list that keeps failing must not make all others run without a pause.
+            if state.withLock({ $0.isQuiet(for: quiet, at: now) && ($0.failures.isEmpty || now >= start + quiet) }) {
+                return
+            }
+            guard now >= reportAt else { continue }
+            let count: Int = state.withLock { $0.changes.histories(since: reportAt - .seconds(10)).count }
             LogOutput.writeLine("waiting: \(count.counting("object")) changed in the last 10 seconds")
             reportAt += .seconds(10)
         }
-        return false
+    }
+
+    /// Returns false if the task is cancelled.
+    private func pause() async -> Bool { (try? await time.sleep(for: Self.pollInterval)) != nil }
+
+    // MARK: The write log of a test cluster
+
+    private func readLog(isFirst: Bool = false) async {
+        guard state.withLock({ $0.missingLog == nil }) else { return }
+        do throws(APIError) {
+            let log: Value = try await client.read(Self.logPath)
+            guard log.asMap?["repeated"] != nil else { throw APIError.unknownPath }
+            update { $0.read(log: log, namespace: namespace, now: time.uptime) }
+        } catch {
+            guard isFirst else { return update { $0.failures[Self.logPath] = error.message } }
+            let usual: String = "only Martlet's test clusters show them, to administrators"
+            update { $0.missingLog = [403, 404].contains(error.code) ? usual : "\(Self.logPath): \(error.message)" }
+        }
+    }
+
+    /// If they cannot be read, the report says that they are unknown.
+    private func authors(in seen: RestState) async -> [UInt64: Author] {
+        let revisions: [UInt64] = seen.changes.histories(since: .zero).flatMap { $0.revisions.compactMap { $0 } }
+        guard seen.missingLog == nil, let first = revisions.min() else { return [:] }
+        let log: Value?? = await within(Self.lastReadTime) { [client] in
+            try? await client.read("\(Self.logPath)?authorsFrom=\(first)")
+        }
+        guard case let log?? = log else { return [:] }
+        return Author.byRevision(in: log)
     }
 
     // MARK: Discovery
 
-    /// Each resource that the user may list, in its preferred version.
+    /// Each resource that can be listed and watched, in its preferred version.
     private func resources() async throws(APIError) -> [ResourceAddress] {
         let versions: [String] = try await client.apiVersions()
         var seen: Set<String> = Self.ignored
-        var (served, notes): ([ResourceAddress], [String]) = ([], [])
+        var served: [MessageType] = []
+        var notes: [String: String] = [:]
         for (apiVersion, result) in zip(versions, await Self.concurrently(versions, types(of:))) {
             do throws(APIError) {
                 served += try result.get().filter { seen.insert($0.qualifiedResource).inserted }
-                    .map { ResourceAddress($0, namespace: namespace) }
             } catch {
                 guard error.code != 0 else { throw error }
-                notes.append("\(apiVersion): \(error.message)")
+                notes[apiVersion] = error.message
             }
         }
-        var (addresses, forbidden): ([ResourceAddress], [String]) = ([], [])
-        for (address, result) in zip(served, await Self.concurrently(served, probe)) {
-            // Other errors may pass.
-            if case .failure(let error) = result, error.code == 403 {
-                forbidden.append(address.type.qualifiedResource)
-            } else {
-                addresses.append(address)
-            }
+        update { state in
+            state.unlisted = notes
+            for type in served { state.kinds[type.qualifiedResource] = type.kind }
         }
-        guard !addresses.isEmpty else { throw .failure("you may list nothing here; try --namespace, or another user") }
-        if !forbidden.isEmpty { notes.append("\(forbidden.joined(separator: ", ")): you may not list them") }
-        if !Task.isCancelled { shared.unwatched.withLock { $0 = notes } }
-        try await checkNamespace()
-        return addresses
+        return served.map { ResourceAddress($0, namespace: namespace) }
     }
 
     private static func concurrently<Item: Sendable, Output: Sendable>(
         _ items: [Item], _ work: @escaping @Sendable (Item) async throws(APIError) -> Output
     ) async -> [Result<Output, APIError>] {
         await withTaskGroup(of: (Int, Result<Output, APIError>).self) { group in
+            var done: [(Int, Result<Output, APIError>)] = []
             for (index, item) in items.enumerated() {
+                if index >= concurrentRequestsMax, let one = await group.next() { done.append(one) }
                 group.addTask {
                     do throws(APIError) { return (index, .success(try await work(item))) } catch {
                         return (index, .failure(error))
                     }
                 }
             }
-            return await group.reduce(into: []) { $0.append($1) }.sorted { $0.0 < $1.0 }.map(\.1)
+            for await one in group { done.append(one) }
+            return done.sorted { $0.0 < $1.0 }.map(\.1)
         }
     }
 
@@ -151,14 +252,9 @@ package struct RestObserver: Sendable {
         }
     }
 
-    private func probe(_ address: ResourceAddress) async throws(APIError) {
-        guard !shared.changes.withLock({ $0.knows(address.type.qualifiedResource) }) else { return }
-        _ = try await client.list(address, ListOptions(limit: 1))
-    }
-
     /// A misspelled namespace would always be at rest. One that is deleted meanwhile is.
     private func checkNamespace() async throws(APIError) {
-        guard let namespace, shared.changes.withLock({ $0.last == .zero }) else { return }
+        guard let namespace else { return }
         do throws(APIError) { _ = try await client.get(CoreV1.Namespace.self, name: namespace) } catch {
             if error.isNotFound { throw error }
         }
@@ -168,4 +264,14 @@ package struct RestObserver: Sendable {
 extension MessageType {
     /// `deployments.apps`, `pods`
     fileprivate var qualifiedResource: String { (resource?.name ?? "") + (group.isEmpty ? "" : ".\(group)") }
+}
+
+extension WatchEvent {
+    fileprivate var position: ResourceVersion? {
+        switch self {
+        case .added(let object), .modified(let object), .deleted(let object): object.resourceVersion
+        case .bookmark(let version, _): version
+        case .error: nil
+        }
+    }
 }

@@ -75,7 +75,7 @@ extension APIServer {
                 backups: snapshots,
                 now: { time.now.seconds }),
             forwarding: forwarding,
-            audit: audit, faults: settings.faults, advisor: advisor, flags: settings.flags,
+            audit: audit, faults: settings.faults, advisor: advisor, writes: settings.writes, flags: settings.flags,
             hasBuiltInObjects: { startup.hasBuiltInObjects })
     }
 }

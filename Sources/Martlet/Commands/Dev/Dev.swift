@@ -82,16 +82,14 @@ struct Dev: AsyncParsableCommand, ServingCommand {
                 let nodeCount: Int = addedNodeCount + (twin?.nodes.readyCount ?? 0)
                 let plane = try await start(in: directory, as: twin.take(), injected, signals)
                 status = try await run(plane, nodeCount, relay, inherited, since: started)
-                if injected?.hasClients == false {
-                    LogOutput.writeLine("warning: --faults has matched the user name or User-Agent of no client")
-                }
+                if let injected { LogOutput.writeLine(injected.summary) }
             } catch {
                 try Files.removeDirectory(directory)
                 throw error
             }
             try Files.removeDirectory(directory)
         } catch { throw error is ExitCode ? error : CommandError.endingServer(error) }
-        throw ExitCode(status)
+        throw ExitCode(status == 0 && injected?.hasClients == false ? 1 : status)
     }
 
     private var addedNodeCount: Int { simulatedNodes ?? (source.from.isEmpty ? 3 : 0) }
@@ -109,6 +107,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     {
         var settings = try settings(directory)
         settings.faults = faults
+        settings.writes = WriteLog()
         try twin?.install(in: &settings, scalesPods: flags.controllers.controllers.contains("horizontal"))
         settings.startLogging()
         return try await ControlPlane.start(settings, rereads: signals.hangups)

@@ -10,13 +10,17 @@ struct FaultFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Give API faults to the clients whose user name or User-Agent begins with this: 429 and 5xx, lost responses "
-                + "to writes, and watches that are late, end or expire. Each is logged. Takes a comma-separated list.",
+                + "to writes, and watches that are late, end or expire. Fails if no client matches. Takes a "
+                + "comma-separated list.",
             valueName: "prefix"))
     var faults: [String] = []
-    @Option(help: ArgumentHelp("Number that selects the faults. (default: 1)", valueName: "n")) var faultSeed: String?
+    @Option(help: ArgumentHelp("Selects the faults. Run six consecutive seeds. (default: 1)", valueName: "n"))
+    var faultSeed: String?
 
     func injected() throws(SettingError) -> InjectedFaults? {
-        try Self.faults(prefixes: ("--faults", faults), seed: ("--fault-seed", faultSeed))
+        try Self.faults(prefixes: ("--faults", faults), seed: ("--fault-seed", faultSeed)) {
+            Logger(label: "fault").warning("\($0)")
+        }
     }
 
     /// An empty variable is like a missing one.
@@ -29,10 +33,15 @@ struct FaultFlags: ParsableArguments {
         guard isUnderEnvtest || text == nil else {
             throw SettingError(name, "needs Martlet's etcd binary: a real cluster gets no faults")
         }
-        return try faults(prefixes: (name, text.map { [$0] } ?? []), seed: variable("MARTLET_ENVTEST_FAULT_SEED"))
+        return try faults(
+            prefixes: (name, text.map { [$0] } ?? []), seed: variable("MARTLET_ENVTEST_FAULT_SEED"),
+            log: EnvtestFaults.log)
     }
 
-    private static func faults(prefixes: (name: String, lists: [String]), seed: (name: String, value: String?))
+    private static func faults(
+        prefixes: (name: String, lists: [String]), seed: (name: String, value: String?),
+        log: @escaping @Sendable (String) -> Void
+    )
         throws(SettingError) -> InjectedFaults?
     {
         let all: [String] = prefixes.lists.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }
@@ -45,6 +54,6 @@ struct FaultFlags: ParsableArguments {
             throw SettingError(prefixes.name, "needs the start of a user name or a User-Agent")
         }
         guard let number = UInt64(seed.value ?? "1") else { throw SettingError(seed.name, "takes a number from 0 on") }
-        return InjectedFaults(prefixes: all, seed: number) { Logger(label: "fault").warning("\($0)") }
+        return InjectedFaults(prefixes: all, seed: number, log: log)
     }
 }

@@ -41,6 +41,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
         var serve = try Serve.parse([])
         var directory: WorkingDirectory?
         let faults: InjectedFaults?
+        var writes: WriteLog?
         defer { directory?.removeIfTemporary() }
         do {
             guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not supported") }
@@ -58,6 +59,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
                 )
             }
             if let location {
+                writes = WriteLog()
                 serve.dataDir = location.directory
                 serve.flags.etcdServers = nil
                 serve.flags.storage.unsafeNoFsync = flags.storage.unsafeNoFsync || !location.isDurable
@@ -80,7 +82,9 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             settings.readsKubeletMetrics = false
             settings.alwaysChecksFlowSchemas = true
             settings.faults = faults
+            settings.writes = writes
         }
+        if let faults { try await EnvtestFaults.finish(faults) }
     }
 
     /// The flag takes precedence over the variable.

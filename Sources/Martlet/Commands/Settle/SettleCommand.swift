@@ -1,3 +1,4 @@
+import API
 import APIErrors
 import ArgumentParser
 import CommandSupport
@@ -18,7 +19,8 @@ struct SettleCommand: AsyncParsableCommand {
                 martlet settle --namespace shop --for 10s --timeout 30s
 
             If the cluster does not come to rest, the exit status is 1, and the output names the objects that keep \
-            changing, their field managers, and the fields with their values. The values of Secrets are never shown.
+            changing, and the fields with their values. The values of Secrets are never shown. With martlet dev or \
+            envtest, it also names the authors, and repeated writes count even if they are empty or rejected.
             """)
 
     @OptionGroup var cluster: KubeconfigOptions
@@ -28,11 +30,19 @@ struct SettleCommand: AsyncParsableCommand {
     @Option(name: .customLong("for"), help: ArgumentHelp("How long nothing may change.", valueName: "duration"))
     var quiet: String = "3s"
     @Option(help: ArgumentHelp("Give up after this time.", valueName: "duration")) var timeout: String = "1m"
+    @Option(
+        help: ArgumentHelp(
+            "Ignore a field (.status.lastSeen), objects (KIND or KIND/NAME), or a field of these "
+                + "(KIND:.status.conditions[*].lastProbeTime). Can be repeated.", valueName: "what"))
+    var ignore: [String] = []
     @Flag(help: "Print the result as JSON.") var json: Bool = false
 
     func validate() throws {
         guard namespace != "" else { throw ValidationError("--namespace needs the name of a namespace") }
         let (quiet, timeout): (Duration, Duration) = try durations
+        if let wrong = ignore.first(where: { IgnoreRule($0) == nil }) {
+            throw ValidationError("--ignore takes .FIELD, KIND, KIND/NAME or KIND:.FIELD, not '\(wrong)'")
+        }
         guard quiet > .zero else { throw ValidationError("--for must be more than 0") }
         guard quiet < timeout else { throw ValidationError("--timeout must be longer than --for \(self.quiet)") }
     }
@@ -43,11 +53,13 @@ struct SettleCommand: AsyncParsableCommand {
 
     func run() async throws {
         let config: Kubeconfig = try await cluster.load()
-        let client: HTTPAPIClient = try HTTPAPIClient(ofCommandWith: config)
+        let client: HTTPAPIClient = try HTTPAPIClient(ofCommandWith: config, agentSuffix: InjectedFaults.observerSuffix)
         let (quiet, timeout): (Duration, Duration) = try durations
         let result: RestReport
         do throws(APIError) {
-            result = try await RestObserver(client: client, namespace: namespace, quiet: quiet).wait(timeout: timeout)
+            let rules: [IgnoreRule] = ignore.compactMap(IgnoreRule.init)
+            let observer = RestObserver(client: client, namespace: namespace, quiet: quiet, ignoring: rules)
+            result = try await observer.wait(timeout: timeout)
         } catch {
             await client.shutdown()
             throw CommandError("\(config.authority): \(error.message)")

@@ -20,6 +20,7 @@ public final class APIServer: Sendable {
     let audit: AuditLog?
     /// Only in test clusters.
     let faults: InjectedFaults?
+    let writes: WriteLog?
     let isStopping = Latch()
     let hasBuiltInObjects: @Sendable () -> Bool
     let healthStatistics = HealthStatistics()
@@ -38,7 +39,7 @@ public final class APIServer: Sendable {
         connectionsMax: Int = 20_000,
         operatorPaths: (any OperatorPaths)? = nil, forwarding: ForwardingSettings = ForwardingSettings(),
         audit: AuditLog? = nil, faults: InjectedFaults? = nil, advisor: (any SchedulingAdvisor)? = nil,
-        flags: [String: String] = [:],
+        writes: WriteLog? = nil, flags: [String: String] = [:],
         hasBuiltInObjects: @escaping @Sendable () -> Bool = { true }
     ) {
         self.advisor = advisor
@@ -46,6 +47,7 @@ public final class APIServer: Sendable {
         self.hasBuiltInObjects = hasBuiltInObjects
         self.audit = audit
         self.faults = faults
+        self.writes = writes
         self.forwarding = forwarding
         self.operatorPaths = operatorPaths
         self.authenticator = authenticator

@@ -57,6 +57,8 @@ package struct Settings: Sendable {
     package var simulatesWithoutNodes = false
     /// No flag of a server sets this.
     package var faults: InjectedFaults?
+    /// Every test cluster has one, and no other.
+    package var writes: WriteLog?
     /// Whether a server with controllers connects to the nodes' addresses for their resource usage.
     package var readsKubeletMetrics = true
     package var nodeTemplate = NodeTemplate()

@@ -89,6 +89,7 @@ extension Registry {
                 object, at: key(operation, name: tree.metadata.name), with: usage)
         else { throw .conflict(current: stored.revision) }
         object.revision = revision
+        operation.receipt?.add(revision)
         return object
     }
 
@@ -102,6 +103,7 @@ extension Registry {
         removed.revision = try await hub.removing(stored, at: key) { () async throws(StoreError) in
             try await storage.delete(key, expecting: stored.revision, with: companions(ofDeleted: tree, operation))
         }
+        operation.receipt?.add(removed.revision)
         return removed
     }
 

@@ -60,6 +60,7 @@ extension Registry {
                 guard case .conflict = error else { throw APIError(store: error) }
                 guard let current else { throw try alreadyExists(operation, name) }
                 guard let merged = try await merge(overtaken: given, over: current, operation) else { throw overtaken }
+                operation.receipt?.add(merged.revision)
                 return merged
             }
             switch result {
@@ -129,6 +130,7 @@ extension Registry {
         if let current, new.canBeRemoved, writes(operation) {
             object.revision = try await storage.delete(
                 key, expecting: revision, with: companions(ofDeleted: current.tree, operation))
+            operation.receipt?.add(object.revision)
             if operation.channel == .rest {
                 object.revision = revision
                 object.isRemoved = true
@@ -197,9 +199,11 @@ extension Registry {
         } else {
             quotaReserve.refill()
         }
-        return try await hub.writing(object, at: key) { () async throws(StoreError) in
+        let result: ObjectStorage.WriteResult = try await hub.writing(object, at: key) { () async throws(StoreError) in
             try await storage.put(key, object.bytes, expecting: object.revision, with: companions)
         }
+        if let receipt = operation?.receipt, case .written(let revision) = result { receipt.add(revision) }
+        return result
     }
 }
 

@@ -23,7 +23,7 @@ extension RequestContext {
 extension APIServer {
     /// Returns the response to a client's request, in a format that the client accepts.
     public func respond(to request: APIRequest) async -> APIResponse {
-        var context = RequestContext(request, from: RequestSender(request, isAudited: audit != nil || faults != nil))
+        var context = RequestContext(request, from: RequestSender(request, isAudited: audit != nil || writes != nil))
         return await respond(to: request, &context)
     }
 

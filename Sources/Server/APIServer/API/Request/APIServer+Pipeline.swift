@@ -23,6 +23,7 @@ extension APIServer {
         _ request: inout RequestContext, decode: (inout RequestContext) async throws(APIError) -> Work<Answer>
     ) async -> Result<Answer, APIError> {
         request.audit = audit.map { AuditRecord($0, of: request, registry.environment) }
+        var write: WriteLog.Pending?
         do throws(APIError) {
             request.user = try await authenticate(request)  // 401
             try await request.audit?.begin(by: request.user)
@@ -38,6 +39,7 @@ extension APIServer {
                 case .operation(var operation, let handler, let encode):
                     operation.authorizedAt = authorizedAt
                     let record: AuditRecord? = request.attach(to: &operation)
+                    write = writes?.begin(&operation, of: request)
                     let fault: InjectedFaults.Effect? = try faults?.inject(into: &operation, of: request)  // 429, 5xx
                     return try await onSuitableThread(operation, isCrowded: request.isCrowded) {
                         [self] (operation) async throws(APIError) in
@@ -47,8 +49,10 @@ extension APIServer {
                     }
                 }
             }
+            writes?.end(write, of: request, error: nil, registry)
             return .success(answer)
         } catch {
+            writes?.end(write, of: request, error: error, registry)
             // As in Kubernetes, a request without a seat has only a code.
             if error.trigger != .flowControl { request.audit?.record(error) }
             return .failure(error)

@@ -41,6 +41,9 @@ extension APIServer {
         let (target, query) = (context.target, context.query)
         switch endpoint {
         case .operators:
+            if let writes, target.path == WriteLog.path, target.verb == "get" {
+                return writes.response(query, withheld: faults?.oldestWithheld)
+            }
             if let response = try await undeleteResponse(to: request, context) { return response }
             if let response = try await leftoversResponse(context) { return response }
             let response = try await operatorPaths?.respond(verb: target.verb, path: target.path, query: query)

@@ -22,7 +22,7 @@ public final class RequestSender: Sendable {
     /// Each operation of a batch repeats the addresses in its audit events.
     private static let repeatedAddressesMax: Int = 32
 
-    /// - Parameter isAudited: Whether to read what only the audit log, injected faults and batches need.
+    /// - Parameter isAudited: Whether to read what only the audit log, test clusters and batches need.
     init(_ request: APIRequest, isAudited: Bool) {
         identity = .credentials(request.credentials)
         impersonation = request.headers.fields(prefix: "impersonate-")

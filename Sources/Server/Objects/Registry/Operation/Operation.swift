@@ -43,8 +43,10 @@ public struct Operation: Sendable {
     package var authorizedAt: Revision?
     /// What was authorized then; nil if it is this operation.
     var authorizedAs: AuthorizedRequest?
-    /// For a watch: how long its changes are held back, as a fault for tests.
-    package var eventDelay: Duration = .zero
+    /// For a watch: delays or replaces its items, as a fault for tests.
+    package var watchFault: (@Sendable ([WatchSession.Item]) async -> [WatchSession.Item])?
+    /// Nil outside of test clusters.
+    package var receipt: WriteReceipt?
     /// Receives problems that are accepted.
     public package(set) var warnings = Warnings()
 
@@ -92,6 +94,7 @@ public struct Operation: Sendable {
         part.channel = channel
         part.slot = slot
         part.audit = audit
+        part.receipt = receipt
         part.webhookTime = webhookTime
         part.warnings = warnings
         part.keepAuthorization(of: self)

@@ -55,6 +55,11 @@ public final class ObjectEvent: Sendable {
         }
     }
 
+    /// Whether the object can be read and has a deletion timestamp after the change.
+    package var isOfTerminatingObject: Bool {
+        object.flatMap { try? EncodedObject(type: type, bytes: $0, revision: revision).isBeingDeleted() } ?? false
+    }
+
     /// The object's name, which is read from its bytes.
     var name: String { (object ?? previous)?.withRawSpan { try? ObjectCodec.text(at: [1, 1], of: $0) } ?? "" }
 

@@ -28,7 +28,7 @@ public final class WatchSession: Sendable {
     private let kind: CustomKind?
     /// Converts items with a webhook; nil if none is needed.
     private let convert: Conversions?
-    /// What items pass through before the reader gets them: ``convert`` and ``Operation/eventDelay``.
+    /// What items pass through before the reader gets them: ``convert`` and ``Operation/watchFault``.
     private let detour: Conversions?
     private let namespace: String?
     private let selection: Selection
@@ -101,7 +101,7 @@ public final class WatchSession: Sendable {
         type = operation.type
         kind = operation.definition?.custom
         self.convert = convert
-        detour = operation.eventDelay > .zero ? Self.delaying(by: operation.eventDelay, then: convert) : convert
+        detour = operation.watchFault.map { Self.applying($0, then: convert) } ?? convert
         subject = kind.map { ObjectIdentifier($0) } ?? ObjectIdentifier(type)
         namespace = operation.namespace
         self.selection = selection
@@ -134,10 +134,9 @@ public final class WatchSession: Sendable {
         }
     }
 
-    private static func delaying(by delay: Duration, then convert: Conversions?) -> Conversions {
-        { items in
-            // Nothing cancels the task.
-            if case .event? = items.first { try? await Task.sleep(for: delay) }
+    private static func applying(_ fault: @escaping Conversions, then convert: Conversions?) -> Conversions {
+        { stored in
+            let items: [Item] = await fault(stored)
             return await convert?(items) ?? items
         }
     }

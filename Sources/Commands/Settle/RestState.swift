@@ -1,0 +1,81 @@
+import APIErrors
+import Wire
+
+/// All that `martlet settle` has observed, and what follows from it. Uses no client and no clock.
+struct RestState {
+    var changes: ClusterChanges
+    /// By resource.
+    var kinds: [String: String] = [:]
+    /// Why the next result must wait, by resource or path.
+    var failures: [String: String] = [:]
+    /// Why resources and API versions are left out.
+    var unlisted: [String: String] = [:]
+    /// Why resources were only listed in the last quiet period.
+    var unwatched: [String: String] = [:]
+    /// Why the server's write log is not used; nil if it is.
+    var missingLog: String?
+    var isListed: Bool = false
+    private var repeated: [RepeatedWrite] = []
+    /// When an injected fault last kept a change from a client.
+    private var lastWithheld: Duration = .zero
+
+    init(ignoring rules: [IgnoreRule]) { changes = ClusterChanges(ignoring: rules) }
+
+    mutating func read(log: Value, namespace: String?, now: Duration) {
+        repeated = log.items("repeated").map { RepeatedWrite($0, kinds: kinds, now: now) }
+            .filter { namespace == nil || $0.object.namespace == namespace }
+            .filter { !changes.ignores($0) && !($0.author.isBuiltIn && $0.isRoutine) }
+        if let withheld = log.integer("withheld"), withheld <= changes.revision { lastWithheld = now }
+    }
+
+    private var lastWrite: Duration {
+        repeated.filter { !$0.author.isBuiltIn }.map(\.last).reduce(changes.last) { max($0, $1) }
+    }
+
+    func isQuiet(for quiet: Duration, at now: Duration) -> Bool {
+        now >= max(lastWrite, lastWithheld) + quiet && !repeated.contains { $0.isExpectedAgain(at: now) }
+    }
+
+    /// - Parameter time: From the start of the command to its end.
+    /// - Throws: If the time is over, but not because of writes.
+    func report(isAtRest: Bool, quiet: Duration, time: ClosedRange<Duration>, authors: [UInt64: Author])
+        throws(APIError) -> RestReport
+    {
+        let now: Duration = time.upperBound
+        let middle: Duration = (time.lowerBound + now) / 2
+        let isRetrying: Bool = repeated.contains { $0.isExpectedAgain(at: now) }
+        let since: Duration = isAtRest ? time.lowerBound : isRetrying ? middle : min(middle, lastWrite)
+        var report = RestReport(
+            isAtRest: isAtRest, objectCount: changes.objectCount,
+            changing: isAtRest ? [] : changes.histories(since: since, authors: authors))
+        report.repeated = repeated.filter { !$0.isRoutine || $0.last >= since || $0.isExpectedAgain(at: now) }.sorted {
+            ($0.isRoutine ? 1 : 0, $1.count, "\($0.object)") < ($1.isRoutine ? 1 : 0, $0.count, "\($1.object)")
+        }
+        let isWritten: Bool = !report.changing.isEmpty || repeated.contains { !$0.author.isBuiltIn && $0.last >= since }
+        guard isAtRest || isRetrying || isWritten else { throw .failure(delay(quiet: quiet, now: now)) }
+        report.unwatched = Self.notes(unlisted) + Self.notes(failures)
+        report.unchecked = Self.notes(unwatched).map { "objects that came and went between two lists of \($0)" }
+        if let missingLog { report.unchecked.append("authors, and empty or rejected writes (\(missingLog))") }
+        if !isAtRest, now < lastWithheld + quiet {
+            report.unchecked.append("reactions to events that --faults withholds")
+        }
+        if isAtRest, quiet <= .seconds(15), changes.hasObjects(of: "horizontalpodautoscalers.autoscaling") {
+            report.unchecked.append("autoscalers, which act every 15 seconds by default (use --for 20s)")
+        }
+        return report
+    }
+
+    private func delay(quiet: Duration, now: Duration) -> String {
+        if let failure = Self.notes(failures).first { return "could not read \(failure); check the server" }
+        guard isListed else { return "the objects could not be listed in time; check the server, or raise --timeout" }
+        return now < lastWithheld + quiet
+            ? "a client has not caught up after an injected fault; check that it lists again, or raise --timeout"
+            : "no change was seen, but the server has not confirmed that in time; check it, or raise --timeout"
+    }
+
+    /// One for each reason.
+    private static func notes(_ reasons: [String: String]) -> [String] {
+        Dictionary(grouping: reasons, by: \.value)
+            .map { "\($0.value.map(\.key).sorted().listing(atMost: 60)): \($0.key)" }.sorted()
+    }
+}

@@ -1,0 +1,222 @@
+import APIErrors
+import Authentication
+import Authorization
+import Registry
+import StoreCore
+import Synchronization
+import Wire
+
+/// Gives some clients of a test cluster the faults that any API server can produce, as ``FaultSchedule`` chooses them.
+///
+/// A fault is counted when it happens: a watch without events is never late, and a rejected write loses no response.
+public final class InjectedFaults: Sendable {
+    /// What happens to a request that has been executed.
+    typealias Effect = @Sendable (Outcome) throws(APIError) -> Void
+    private typealias Report = @Sendable (Counter, String) -> Void
+    private typealias Detour = @Sendable ([WatchSession.Item]) async -> [WatchSession.Item]
+
+    private enum Counter: String, CaseIterable {
+        case refused = "refused requests", lost = "lost responses"
+        case late = "late watches", expired = "expired watches", ended = "ended watches"
+    }
+
+    private struct Series: Hashable {
+        let client: ClientName
+        let name: String
+    }
+
+    private struct State {
+        var schedules: [Series: FaultSchedule] = [:]
+        var counts: [Counter: Int] = [:]
+        var matched: Set<ClientName> = []
+        var others: Set<ClientName> = []
+        /// The first revision of each group of events that is being held back.
+        var held: [Revision] = []
+        /// By resource: the clients that have to list or watch again, and the first revision that they lack.
+        var interrupted: [Series: (revision: Revision, deadline: ContinuousClock.Instant)] = [:]
+    }
+
+    /// Ends the User-Agent of `martlet settle`, which only observes a test, often as the same user.
+    public static let observerSuffix: String = " (settle)"
+    private static let namedClientsMax: Int = 20
+    private static let seriesMax: Int = 100_000
+    private static let hidingTime: Duration = .seconds(3)
+    /// How long a client is expected back after a refused list or watch, and after an expiry.
+    private static let returnTimes: (refusal: Duration, expiry: Duration) = (.seconds(10), .seconds(30))
+
+    private let prefixes: [String]
+    private let seed: UInt64
+    private let log: @Sendable (String) -> Void
+    private let state: Mutex<State> = Mutex(State())
+
+    /// - Parameter prefixes: Of the user names or the User-Agent headers of the clients.
+    public init(prefixes: [String], seed: UInt64, log: @escaping @Sendable (String) -> Void) {
+        (self.prefixes, self.seed, self.log) = (prefixes, seed, log)
+    }
+
+    // MARK: Results
+
+    /// Whether one of the clients has sent an authorized request for objects.
+    public var hasClients: Bool { state.withLock { !$0.matched.isEmpty } }
+
+    /// The line for the end of a test.
+    public var summary: String {
+        let now: State = state.withLock { $0 }
+        let names: String = (now.matched.isEmpty ? now.others : now.matched).map(\.description).sorted()
+            .joined(separator: ", ")
+        guard !now.matched.isEmpty else {
+            return "faults: 0, because no client's User-Agent or user name begins with "
+                + "\(prefixes.joined(separator: " or ")); "
+                + (names.isEmpty ? "no client has sent an authorized request for objects" : "choose from: \(names)")
+        }
+        let parts: [String] = Counter.allCases.map { "\($0.rawValue) \(now.counts[$0] ?? 0)" }
+        return "faults: \(now.counts.values.reduce(0, +)) with seed \(seed) for \(names): "
+            + parts.joined(separator: ", ")
+    }
+
+    /// The oldest change that a client has not seen yet because of a fault.
+    var oldestWithheld: Revision? {
+        state.withLock { state in
+            state.interrupted = state.interrupted.filter { $0.value.deadline > .now }
+            return (state.held + state.interrupted.values.map(\.revision)).min()
+        }
+    }
+
+    // MARK: Requests
+
+    /// - Throws: The error of a request that must not be executed.
+    func inject(into operation: inout Operation, of request: RequestContext) throws(APIError) -> Effect? {
+        guard let agent = request.sender?.userAgent, !agent.hasSuffix(Self.observerSuffix), selects(request, agent)
+        else { return nil }
+        let target: RequestTarget = request.target
+        let cache = Series(client: ClientName(of: request), name: target.resourceWithGroup)
+        let kind: String = "\(target.verb) \(cache.name)\(target.subresource.map { "/\($0)" } ?? "")"
+        guard let (fault, dice) = choose(for: operation, kind, cache) else { return nil }
+        let object: String = [operation.namespace, target.name].compactMap { $0 }.joined(separator: "/")
+        let what: String = "\(kind)\(object.isEmpty ? "" : " \(object)") by \(request.caller.name)"
+        let report: Report = { [self] counter, text in
+            count(counter)
+            log("\(what) (\(agent.prefix(80))): \(text)")
+        }
+        switch fault {
+        case .throttling, .refusal:
+            let error: APIError =
+                fault == .throttling ? .tooManyRequests().triggered(by: .flowControl) : Self.refusal(dice)
+            report(.refused, "refused with \(error.code)")
+            throw error
+        case .loss:
+            let error: APIError = dice.isMultiple(of: 2) ? .timeout() : .failure("etcdserver: request timed out")
+            return { _ throws(APIError) in
+                report(.lost, "executed, but the response is \(error.code)")
+                throw error.triggered(by: .storeOutcomeUnknown)
+            }
+        case .expiry, .expiryAtDeletion:
+            operation.watchFault = expiring(cache, atDeletion: fault == .expiryAtDeletion, report)
+            return nil
+        case .lateness:
+            operation.watchFault = delaying(byMilliseconds: 500 + dice, report)
+            return ending(after: .seconds(15))
+        case .end: return ending(after: .seconds(1 + dice % 3))
+        }
+    }
+
+    private static func refusal(_ dice: Int) -> APIError {
+        let error: APIError =
+            dice.isMultiple(of: 2)
+            ? .failure("etcdserver: leader changed")
+            : .serviceUnavailable("the server is currently unable to handle the request")
+        return error.triggered(by: .storeUnavailable)
+    }
+
+    private func selects(_ request: RequestContext, _ agent: String) -> Bool {
+        let isMatch: Bool = [request.user.name, request.caller.name, agent].contains { name in
+            prefixes.contains { name.hasPrefix($0) }
+        }
+        state.withLock { state in
+            if isMatch, state.matched.count < Self.namedClientsMax { state.matched.insert(ClientName(of: request)) }
+            if !isMatch, state.others.count < Self.namedClientsMax { state.others.insert(ClientName(of: request)) }
+        }
+        return isMatch
+    }
+
+    /// - Returns: The fault, and a random number below 1,000 for its details.
+    private func choose(for operation: Operation, _ kind: String, _ cache: Series) -> (FaultSchedule.Fault, Int)? {
+        // The operations of an atomic batch are only committed together, later.
+        let isWrite: Bool = operation.verb.isChange && operation.batch == nil
+        let series = Series(client: cache.client, name: kind)
+        return state.withLock { state in
+            if state.schedules.count >= Self.seriesMax { state.schedules = [:] }
+            var schedule: FaultSchedule = state.schedules[series] ?? FaultSchedule(kind, seed: seed)
+            let fault: FaultSchedule.Fault? = schedule.next(
+                operation.verb == .watch ? .watch : isWrite ? .write : .read)
+            let dice: Int = schedule.random(below: 1000)
+            state.schedules[series] = schedule
+            if operation.verb == .list || operation.verb == .watch {
+                if fault?.failsRequest != true {
+                    state.interrupted[cache] = nil
+                } else if schedule.isInCycle {
+                    // Later refusals never end, so a cluster that waited for them would never be at rest.
+                    let deadline: ContinuousClock.Instant = .now + Self.returnTimes.refusal
+                    let earlier: ContinuousClock.Instant = state.interrupted[cache]?.deadline ?? deadline
+                    state.interrupted[cache] = (Revision.none, max(earlier, deadline))
+                }
+            }
+            return fault.map { ($0, dice) }
+        }
+    }
+
+    private func count(_ counter: Counter) { state.withLock { $0.counts[counter, default: 0] += 1 } }
+
+    // MARK: Watches
+
+    /// Is only counted, since it would fill the log.
+    private func ending(after time: Duration) -> Effect {
+        { [self] outcome in
+            guard case .watch(let session) = outcome else { return }
+            Task { [weak session] in
+                try await Task.sleep(for: time)
+                guard let session else { return }
+                count(.ended)
+                session.end()
+            }
+        }
+    }
+
+    private func delaying(byMilliseconds delay: Int, _ report: @escaping Report) -> Detour {
+        let isReported = Latch()
+        return { [self] items in
+            guard case .event(_, let first)? = items.first else { return items }
+            if !isReported.isSet { report(.late, "its events are \(delay) ms late") }
+            isReported.set()
+            await hold(first.revision, for: .milliseconds(delay))
+            return items
+        }
+    }
+
+    /// Like a watch that falls behind until its history is compacted: nothing follows the hidden change but the error.
+    private func expiring(_ cache: Series, atDeletion: Bool, _ report: @escaping Report) -> Detour {
+        let isExpired = Latch()
+        return { [self] items in
+            guard !isExpired.isSet else { return [] }
+            let begins: Bool = items.contains { item in
+                guard case .event(let type, let event) = item else { return false }
+                return !atDeletion || type == .deleted || event.isOfTerminatingObject
+            }
+            guard begins, case .event(_, let first)? = items.first else { return items }
+            isExpired.set()
+            report(.expired, "hides the events from resourceVersion \(first.revision) on, and expires with 410")
+            await hold(first.revision, for: Self.hidingTime)
+            state.withLock { $0.interrupted[cache] = (first.revision, .now + Self.returnTimes.expiry) }
+            return [.error(.expired("too old resource version"))]
+        }
+    }
+
+    private func hold(_ revision: Revision, for time: Duration) async {
+        state.withLock { $0.held.append(revision) }
+        // Nothing cancels the task.
+        try? await Task.sleep(for: time)
+        state.withLock { state in
+            if let index = state.held.firstIndex(of: revision) { state.held.remove(at: index) }
+        }
+    }
+}
