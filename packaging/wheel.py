@@ -60,6 +60,10 @@ martlet-wire = martlet.commands:martlet_wire
 [pytest11]
 martlet = martlet.pytest_plugin
 """
+ENVTEST_PROGRAM = """\
+#!/bin/sh
+exec "$(dirname "$(readlink -f "$0")")/../../../bin/martlet" {name} "$@"
+"""
 
 
 class Wheel:
@@ -110,6 +114,8 @@ def main(prefix: pathlib.Path, version: str, directory: pathlib.Path) -> None:
         wheel.copy(pathlib.Path(generated, "martlet"), "martlet")
         for name in INSTALLED:
             wheel.copy(prefix / name, f"martlet/prefix/{name}")
+        for name in ("etcd", "kube-apiserver"):
+            wheel.add(f"martlet/prefix/lib/martlet/envtest/{name}", ENVTEST_PROGRAM.format(name=name).encode(), 0o755)
         description = (SOURCES / "README.md").read_text()
         bill_of_materials = prefix / "share/martlet/sbom.cdx.json"
         metadata = METADATA.format(

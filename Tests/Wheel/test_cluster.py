@@ -63,6 +63,29 @@ def test_fixtures_last_for_a_test_or_a_module(pytester):
     result.stdout.fnmatch_lines(["*marker cannot change martlet_module_cluster*"])
 
 
+FAULTS = """
+import pytest
+from martlet.bulk import Selection
+
+
+@pytest.mark.parametrize("passes", [
+    pytest.param(passes, marks=pytest.mark.martlet(nodes=0, faults=prefix))
+    for passes, prefix in [(True, "nobody"), (False, "kubernetes-admin")]])
+def test_it(martlet_cluster, passes):
+    for _ in range(6):
+        martlet_cluster.bulk().read(Selection("v1", "pods"))
+    assert passes
+"""
+
+
+def test_faults_are_counted_and_shown_and_must_match_a_client(pytester):
+    pytester.makepyfile(FAULTS)
+    result = pytester.runpytest_subprocess()
+    result.assert_outcomes(passed=1, errors=1, failed=1)
+    result.stdout.fnmatch_lines(["*begins with nobody; choose from: *(kubernetes-admin)*", "*Martlet's log*",
+                                 "*list pods*refused with*", "*test_it?False?: faults: * with seed 1 for *"])
+
+
 def test_strict_mode_and_flags(tmp_path):
     (tmp_path / "pod.yaml").write_text(POD)
     with martlet.Cluster(nodes=1, strict=True, flags=["--node-cpu", "16"]) as cluster:
@@ -113,5 +136,7 @@ def test_a_cluster_does_not_outlive_a_killed_process():
 
 def test_the_package_has_the_other_files():
     assert "service Bulk" in martlet.PROTO.read_text()
+    for name, flag in (("etcd", "--listen-client-urls"), ("kube-apiserver", "--secure-port")):
+        assert flag in subprocess.check_output([martlet.ENVTEST / name, "--help"], text=True)
     assert (martlet.DOCS / "python.md").is_file()
     assert (martlet.INCLUDE / "martlet_scheduler.h").is_file()

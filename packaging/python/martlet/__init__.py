@@ -10,6 +10,6 @@ pytest finds the fixtures `martlet_cluster` and `martlet_module_cluster` without
 """
 
 from martlet.cluster import Cluster, ClusterError
-from martlet.files import BINARY, DEMO, DOCS, INCLUDE, PROTO
+from martlet.files import BINARY, DEMO, DOCS, ENVTEST, INCLUDE, PROTO
 
-__all__ = ["BINARY", "DEMO", "DOCS", "INCLUDE", "PROTO", "Cluster", "ClusterError"]
+__all__ = ["BINARY", "DEMO", "DOCS", "ENVTEST", "INCLUDE", "PROTO", "Cluster", "ClusterError"]

@@ -38,7 +38,8 @@ class Cluster:
         strict: Whether pods that a kubelet would not start stay pending.
         apply: Files and directories with manifests.
         faults: Clients whose user name or User-Agent begins with this get API faults, which `log` lists.
-        fault_seed: Selects the faults.
+            `stop` fails if there was no such client.
+        fault_seed: Selects the faults. Run six consecutive seeds.
         flags: Further flags of `martlet dev`, such as `["--node-cpu", "16"]`.
         timeout: Seconds that the start and the stop may take.
     """
@@ -56,6 +57,7 @@ class Cluster:
         words += [f"--{name}={value}" for name, value in (("faults", faults), ("fault-seed", fault_seed))
                   if value is not None]
         self._timeout = timeout
+        self._last_log = ""
         self._clients: list[Client] = []
         self._log: IO[bytes] = tempfile.TemporaryFile("a+b")
         # In its own session, Ctrl-C does not stop the cluster before the caller has cleaned up.
@@ -77,7 +79,9 @@ class Cluster:
 
     @property
     def log(self) -> str:
-        """The warnings and errors that the control plane has logged."""
+        """The warnings and errors that the control plane has logged. After `stop`, also the count of faults."""
+        if self._log.closed:
+            return self._last_log
         # The server shares the file's offset, so reading must not move it.
         descriptor = self._log.fileno()
         return os.pread(descriptor, os.fstat(descriptor).st_size, 0).decode(errors="replace")
@@ -97,15 +101,24 @@ class Cluster:
         if done.returncode:
             raise ClusterError(done.stderr.strip())
 
-    def settle(self, *, namespace: str | None = None, seconds: float = 3, timeout: float = 60) -> None:
+    def settle(self, *, namespace: str | None = None, seconds: float = 3, timeout: float | None = None,
+               ignore: str | Iterable[str] = ()) -> None:
         """Waits until no object has changed for `seconds`, as `martlet settle` does.
+
+        Args:
+            timeout: By default, a minute or three times `seconds`, whichever is longer.
+            ignore: Values of `--ignore`, such as ".status.lastSeen".
 
         Raises:
             ClusterError: The cluster is not at rest within `timeout` seconds. The message says what keeps changing.
         """
         __tracebackhide__ = True
+        timeout = max(60, 3 * seconds) if timeout is None else timeout
+        if timeout <= seconds:
+            raise ClusterError(f"timeout must be longer than seconds={seconds:g}")
         words = ["settle", "--kubeconfig", str(self.kubeconfig), f"--for={seconds:g}s", f"--timeout={timeout:g}s"]
         words += ["--namespace", namespace] if namespace else []
+        words += [f"--ignore={rule}" for rule in ([ignore] if isinstance(ignore, str) else ignore)]
         done = subprocess.run([BINARY, *words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
                               errors="replace")
         if done.returncode:
@@ -123,8 +136,9 @@ class Cluster:
         """Stops the cluster and removes its files. Does nothing if it is stopped.
 
         Raises:
-            ClusterError: The control plane had exited early, or did not stop in time.
+            ClusterError: The control plane had exited early or did not stop in time, or `faults` matched no client.
         """
+        __tracebackhide__ = True
         if self._log.closed:
             return
         for client in self._clients:
@@ -154,7 +168,8 @@ class Cluster:
                 os.killpg(self._process.pid, signal.SIGKILL)
             self._process.communicate()
         with self._log:
-            return self.log.strip()
+            self._last_log = self.log
+        return self._last_log.strip()
 
 
 def as_paths(paths: FilePath | Iterable[FilePath]) -> list[FilePath]:

@@ -10,6 +10,8 @@ BINARY = _PREFIX / "bin/martlet"
 DEMO = _PREFIX / "share/martlet/demo"
 #: The manual.
 DOCS = _PREFIX / "share/doc/martlet/docs"
+#: The directory for envtest's KUBEBUILDER_ASSETS.
+ENVTEST = _PREFIX / "lib/martlet/envtest"
 #: A directory with martlet_scheduler.h, the interface of scheduling strategies.
 INCLUDE = _PREFIX / "include"
 #: The definition of the bulk service.

@@ -2,7 +2,8 @@
 
 import contextlib
 import os
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
+from typing import Any
 
 import pytest
 
@@ -12,6 +13,10 @@ from martlet.own_clusters import OwnClusters
 
 _FIXTURES = {"martlet_cluster", "martlet_module_cluster"}
 _ISOLATION = pytest.StashKey[Isolation]()
+#: The running clusters, and those that have stopped since the last report.
+_CLUSTERS = pytest.StashKey[list[Cluster]]()
+_STOPPED = pytest.StashKey[list[Cluster]]()
+_COUNT = "Martlet's faults"
 # conftest.py and test modules may change the environment after a client has read it.
 _FIRST_ENVIRONMENT = dict(os.environ)
 
@@ -59,6 +64,27 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
                     "in the module, or use martlet_cluster", pytrace=False)
 
 
+def _add_logs(item: pytest.Item) -> Generator[None, Any, None]:
+    report = (yield).get_result()
+    if report.failed:
+        report.sections += [("Martlet's log", one.log) for one in item.config.stash.get(_CLUSTERS, []) if one.log]
+    # A report also reaches the main process of pytest-xdist.
+    stopped = item.config.stash.get(_STOPPED, [])
+    while stopped:
+        report.sections += [(_COUNT, line) for line in stopped.pop().log.splitlines() if line.startswith("faults: ")]
+
+
+pytest_runtest_makereport = pytest.hookimpl(_add_logs, hookwrapper=True)
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    lines = [f"{report.nodeid}: {text}" for reports in terminalreporter.stats.values() for report in reports
+             for title, text in getattr(report, "sections", ()) if title == _COUNT]
+    if lines:
+        terminalreporter.section(_COUNT)
+        terminalreporter.line("\n".join(lines))
+
+
 def _cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A new Martlet cluster, with $KUBECONFIG set. The marker `martlet` has its settings."""
     settings = {}
@@ -71,7 +97,10 @@ def _cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     # The collection does not show calls of request.getfixturevalue.
     isolation = _isolate(request.config)
     with Cluster(**settings) as cluster, isolation.using(cluster.kubeconfig):
+        request.config.stash.setdefault(_CLUSTERS, []).append(cluster)
         yield cluster
+        request.config.stash[_CLUSTERS].remove(cluster)
+        request.config.stash.setdefault(_STOPPED, []).append(cluster)
 
 
 martlet_cluster = pytest.fixture(_cluster, name="martlet_cluster")
