@@ -236,10 +236,10 @@ def test_reordered_sources_prune_nothing(tmp_path):
 
 
 @needs_landlock
-def test_the_charts_of_a_kustomization_are_cached(tmp_path):
+def test_a_kustomization_uses_its_committed_chart(tmp_path):
     publish(tmp_path / "site", WEB_VERSIONS)
     with serving(tmp_path / "site") as (url, _):
-        top = f"helmCharts: [{{name: web, repo: '{url}', version: %s, valuesInline: {{port: 81}}}}]"
-        change = Change(tmp_path, *({"a/kustomization.yaml": top % version} for version in WEB_VERSIONS))
-        assert change.objects("--allow-network") == [REMOVED_CLAIM]
-    assert change.objects() == [REMOVED_CLAIM] and change.uncompared() == []
+        old = {f"a/charts/web-1.0.0/{name}": text for name, text in WEB_VERSIONS["1.0.0"].items()}
+        old["a/kustomization.yaml"] = f"namePrefix: a-\nhelmCharts: [{{name: web, repo: '{url}', version: 1.0.0}}]"
+        change = Change(tmp_path, old, {"a/charts/web-1.0.0/web/templates/claim.yaml": ""})
+        assert REMOVED_CLAIM.replace("data", "a-data") in change.objects("--allow-network")

@@ -210,7 +210,7 @@ def test_values_in_an_annotation_and_for_k3s_are_hidden(tmp_path):
 
 
 def test_validate_quotes_no_value_of_a_secret(tmp_path):
-    files = chart("web", a=manifest("ConfigMap", "{{ .Values.a }}", "  labels: {a: _{{ trunc 5 .Values.a }} }"))
+    files = chart("web", a=manifest("ConfigMap", "{{ trunc 6 .Values.a }}", "  labels: {a: _{{ trunc 5 .Values.a }} }"))
     files["a.yaml"] = release(valuesFrom=[{"kind": "Secret", "name": "a"}])
     files["b.yaml"] = manifest("Secret", "a", "stringData: {values.yaml: 'a: PLANTED'}")
     done = Repository(tmp_path, files).run(".", "--json")
@@ -242,3 +242,33 @@ def test_an_unrendered_deployment_is_named_for_shared_values(tmp_path, file):
     }
     change = Change(tmp_path, old, {"common.yaml": "port: 82"})
     assert change.objects() == [] and change.uncompared() == ["a/set.yaml"]
+
+
+@pytest.mark.parametrize("pattern", ["$values/{{name}}/a.yaml", "$values/{{file}}"])
+@pytest.mark.parametrize("file", ["README.md", "live/a.yaml"])
+def test_a_pattern_does_not_depend_on_the_whole_repository(tmp_path, pattern, file):
+    template = {"spec": {"source": {"chart": "a", "helm": {"valueFiles": [pattern]}}}}
+    old = {"a/set.yaml": custom("ApplicationSet", "a", generators=[{"git": {}}], template=template), file: "a: 1"}
+    change = Change(tmp_path, old, {file: "a: 2"})
+    is_input = file != "README.md"
+    assert change.objects(status=int(is_input)) == [] and ("a/set.yaml" in change.uncompared()) == is_input
+
+
+def test_validate_hides_values_but_no_fields_or_names(tmp_path):
+    files = {
+        "a.yaml": manifest("ConfigMap", "postgres", "  labels: {a: _PLANTED}"),
+        "b.yaml": manifest("Secret", "a", "stringData: {a: postgres, b: labels, c: PLANTED}"),
+    }
+    output = Repository(tmp_path, files).run(".", "--json").stdout
+    assert '"name":"postgres"' in output and "metadata.(hidden)" not in output and "PLANTED" not in output
+
+
+def test_the_values_in_a_renamed_config_map_are_hidden(tmp_path):
+    old = {
+        "a/kustomization.yaml": "namePrefix: live\nresources: [a.yaml, b.yaml]",
+        "a/a.yaml": release(valuesFrom=[{"kind": "ConfigMap", "name": "values"}]),
+        "a/b.yaml": manifest("ConfigMap", "values", "data: {values.yaml: 'auth: {digest: old}'}"),
+        **chart("web", a=manifest("Secret", "a")),
+    }
+    change = Change(tmp_path, old, {"a/b.yaml": old["a/b.yaml"].replace("old", "new")})
+    assert change.objects() and list(change.new_values().values()) == [None]

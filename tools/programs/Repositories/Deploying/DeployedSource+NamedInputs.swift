@@ -16,7 +16,14 @@ extension DeployedSource {
             // The depth of a generated path is not known.
             let above: [Path] = names.contains("..") ? bases.flatMap { Array($0.lineage) } : bases
             let starts: [Path] = text.hasPrefix("$") || text.hasPrefix("/") ? [root] : above
-            deployment.inputs += starts.map { $0.appending(fixed).resolved }.filter { root.contains($0) && $0.exists }
+            let found: [Path] = starts.map { $0.appending(fixed).resolved }.filter { root.contains($0) && $0.exists }
+            deployment.inputs += found.filter { $0 != root }
+            guard found.contains(root), let last = rest.last else { continue }
+            // Without a fixed directory, only the last name tells the inputs from the rest of the repository.
+            let name: String = last.contains { "{}$".contains($0) } ? "*" : last
+            deployment.inputs += PathPattern("**/\(name)", in: root).matches(in: root).filter {
+                name != "*" || ChangedFiles.mayBeInput($0)
+            }
         }
         guard case .unavailable? = source else { return }
         for reference in part.maps("valuesFrom") + part.map("postBuild").maps("substituteFrom") {

@@ -46,7 +46,11 @@ struct DeployedValues {
     private func mayFeedSecret(_ object: ObjectIdentity, in unit: Unit) -> Bool {
         if object.kind == "ConfigMap" {
             let names: Set<String> = [object.name, String(ObjectKey.withoutHash(object.name).dropLast { $0 == "-" })]
-            return names.flatMap { readers[$0] ?? [] }.contains { Self.mayHaveSecret($0, among: units) }
+            let mayBeRenamed: Bool = unit.kustomizations.contains {
+                !$0.content.keeping("namePrefix nameSuffix transformers").entries.isEmpty
+            }
+            return readers.filter { names.contains($0.key) || mayBeRenamed && object.name.contains($0.key) }
+                .flatMap(\.value).contains { Self.mayHaveSecret($0, among: units) }
         }
         // The charts that k3s installs are not rendered.
         if object.group == "helm.cattle.io" { return true }

@@ -8,7 +8,7 @@ enum PublicSettings {
         "image", "image.repository", "image.registry", "tag", "digest", "pullpolicy", "version", "replicas",
         "replicacount", "cpu", "memory", "size",
     ]
-    private static let secretWords: [String] = ["secret", "passw", "token", "credential"]
+    private static let secretWords: [String] = ["secret", "passw", "token", "credential", "auth"]
 
     /// Returns the field if it is public. Otherwise it is hidden, and followed by the public changes in its YAML text.
     static func visibleParts(of field: FieldChange, among fields: [FieldChange], in object: Manifest) -> [FieldChange] {

@@ -53,7 +53,7 @@ struct SecretMask {
         guard let value = given.value, !value.isEmpty else { return given }
         var finding: Finding = given
         finding.message = forms(of: value).reduce(given.message) { $0.replacing("\"\($1)\"", with: "(hidden)") }
-        finding.value = nil
+        finding.value = "(hidden)"
         finding.suggestion = nil
         return finding
     }
@@ -72,21 +72,35 @@ struct SecretMask {
         return DiffReport(units: units, omissions: omissions)
     }
 
+    /// Programs rely on fields and names, so a name is hidden only if it is the rejected value.
     func masked(verdict: Verdict) -> Verdict {
-        let findings: [Finding] = verdict.findings.map { given in
-            var finding: Finding = given
-            finding.field = masked(text: given.field)
-            finding.path = masked(text: given.path)
-            finding.value = given.value.map(masked(text:))
-            finding.message = masked(text: given.message)
-            finding.suggestion = given.suggestion.map(masked(text:))
-            return finding
+        var identity: ObjectIdentity? = verdict.identity
+        let findings: [Finding] = verdict.findings.map(masked(finding:))
+        for finding in findings {
+            guard let value = finding.value, value.contains("(hidden)") else { continue }
+            if finding.field == "metadata.name" { identity?.name = value }
+            if finding.field == "metadata.namespace" { identity?.namespace = value }
         }
-        var result = Verdict(
-            origin: verdict.origin, identity: verdict.identity.map(masked(identity:)), findings: findings)
+        var result = Verdict(origin: verdict.origin, identity: identity, findings: findings)
         result.isSkipped = verdict.isSkipped
         result.unit = verdict.unit
         return result
+    }
+
+    private func masked(finding given: Finding) -> Finding {
+        var finding: Finding = given
+        finding.value = given.value.map(masked(text:))
+        if finding.value != given.value || [.buildFailed, .notRendered, .syntax].contains(given.rule) {
+            let field: String = given.message.hasPrefix(given.field) ? given.field : ""
+            finding.message = field + masked(text: String(given.message.dropFirst(field.count)))
+            finding.suggestion = given.suggestion.map(masked(text:))
+        } else if given.value == nil, given.rule == .invalidValue, let start = given.message.firstIndex(of: "\""),
+            let end = given.message.lastIndex(of: "\"")
+        {
+            // The strings of a rejected map or list are only in the message.
+            finding.message.replaceSubrange(start..<end, with: masked(text: String(given.message[start..<end])))
+        }
+        return finding
     }
 
     private func masked(identity given: ObjectIdentity) -> ObjectIdentity {

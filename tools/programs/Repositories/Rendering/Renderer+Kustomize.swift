@@ -7,8 +7,7 @@ extension Renderer {
     private static let originAnnotation = "config.kubernetes.io/origin"
 
     func renderKustomization(_ unit: inout Unit, on stage: Stage) async throws {
-        var all: [Kustomization] = unit.kustomizations
-        let archives: [Path: [UInt8]] = try await resolveCharts(of: &all, on: stage)
+        let all: [Kustomization] = unit.kustomizations
         let isIncomplete: Bool = unit.notes.contains(where: \.isSkipped)
         for kustomization in all {
             let file: String = names[kustomization.isGenerated ? unit.file : kustomization.file]
@@ -30,7 +29,7 @@ extension Renderer {
         try rejectMissingPaths(in: all) { $0.isResource }
         try rejectUTF16(all.flatMap(\.resources))
         let output: [UInt8]
-        do { output = try await build(all, with: archives, on: stage) } catch let message as ToolMessage {
+        do { output = try await build(all, on: stage) } catch let message as ToolMessage {
             try rejectMissingPaths(in: all) { message.has($0.path.name) }
             if isIncomplete, all[0].isGenerated || all[0].isEdited && message.cause == .missingPart {
                 throw Withheld(message, remedy: "it may need the parts that are left out")
@@ -120,8 +119,7 @@ extension Renderer {
         return words
     }
 
-    private func build(_ all: [Kustomization], with archives: [Path: [UInt8]], on stage: Stage) async throws -> [UInt8]
-    {
+    private func build(_ all: [Kustomization], on stage: Stage) async throws -> [UInt8] {
         var words: [String] = try kustomize()
         var stage: Stage = stage
         for kustomization in all {
@@ -134,7 +132,7 @@ extension Renderer {
             // Plugins may read any file. kustomize downloads into `charts`.
             try stage.linkEntries(of: directory, into: stage.mirror(of: directory), except: ["charts"])
         }
-        try await write(stage, unpacking: archives)
+        try stage.write()
         // The links lead out of the stage. The sandbox limits what is read.
         words += [stage.mirror(of: all[0].directory).description, "--load-restrictor=LoadRestrictionsNone"]
         if permissions.renderersMayWrite { words.append("--enable-helm") }

@@ -1,7 +1,6 @@
 import Manifests
 import OfflineValidation
 import Posix
-import Transport
 
 extension Renderer {
     func render(_ chart: RemoteChart, _ release: Release, into unit: inout Unit, on stage: Stage) async throws {
@@ -22,46 +21,6 @@ extension Renderer {
                 throw Withheld(message, remedy: "it may need values or APIs that only the cluster has")
             }
             throw Broken(findings: [.error(.buildFailed, file: file, line: 1, message.summary)])
-        }
-    }
-
-    /// Returns the archives of `helmCharts`, by the directories in which the kustomizations then expect their files.
-    func resolveCharts(of all: inout [Kustomization], on stage: Stage) async throws -> [Path: [UInt8]] {
-        var archives: [Path: [UInt8]] = [:]
-        for (index, kustomization) in all.enumerated() {
-            for (number, entry) in kustomization.remoteCharts.enumerated() {
-                let bytes: [UInt8]? = try await archive(of: entry.chart, namedIn: names[kustomization.file], on: stage)
-                let name = "remote-chart-\(number)"
-                archives[stage.mirror(of: kustomization.directory).appending("charts/\(name)")] = bytes
-                all[index].resolve(entry, as: bytes == nil ? nil : name)
-            }
-        }
-        return archives
-    }
-
-    /// kustomize takes no archive. They are unpacked last and in the sandbox, since they can have links.
-    func write(_ given: Stage, unpacking archives: [Path: [UInt8]]) async throws {
-        var stage: Stage = given
-        for (directory, bytes) in archives {
-            guard let expanded = try? GzippedMessage.expand(bytes, upTo: RenderSandbox.fileBytesMax) else {
-                throw Withheld(reason: "the archive of a chart in helmCharts is damaged or too large")
-            }
-            stage.add(expanded, at: Path.root.appending("\(directory).tar"))
-            // Creates the directory.
-            stage.add([UInt8](), at: directory.appending("values.yaml"))
-        }
-        try stage.write()
-        for directory in archives.keys {
-            guard let tar = ["/usr/bin/tar", "/bin/tar"].first(where: Files.isFile) ?? find("tar") else {
-                throw Withheld(reason: "helmCharts need tar", remedy: "install tar")
-            }
-            let words: [String] = [
-                tar, "-xmof", "\(directory).tar", "--no-same-permissions", "--strip-components=1", "-C",
-                "\(directory)",
-            ]
-            do { _ = try await run(words, on: stage) } catch let message as ToolMessage {
-                throw Withheld(message, remedy: "check the chart's archive")
-            }
         }
     }
 

@@ -21,12 +21,6 @@ struct Kustomization: Sendable {
         let isLoaded: Bool
     }
 
-    struct ChartEntry: Sendable {
-        let line: Int
-        let value: Value
-        let chart: RemoteChart
-    }
-
     let file: Path
     /// Has no omitted parts, and refers to directories by their resolved paths.
     private(set) var content = ValueMap()
@@ -45,16 +39,12 @@ struct Kustomization: Sendable {
     private(set) var isGenerated = false
     /// Whether Flux or Argo CD has added to it.
     private(set) var isEdited = false
-    /// The entries of `helmCharts` that come from the chart cache.
-    private(set) var remoteCharts: [ChartEntry] = []
-    private var hasHelmGlobals = false
     private let permissions: Permissions
 
     private struct Needs {
         var paths: [String]
         var download: String?
         var plugin: String?
-        var chart: RemoteChart?
     }
 
     static let fileNames = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
@@ -84,9 +74,13 @@ struct Kustomization: Sendable {
         }
         guard let document, let map = document.value.asMap else { return }
         guard map["spec"] == nil || ObjectIdentity(map).group == "kustomize.config.k8s.io" else { return nil }
-        hasHelmGlobals = map.entries.contains { $0.key.lowercased() == "helmglobals" }
         for entry in map.entries { read(entry.key, entry.value, document.outline[entry.key] ?? document.outline) }
-        for chart in content.maps("helmCharts") { inputs.append(chartHome(in: map).appending(chart.text("name"))) }
+        for chart in content.maps("helmCharts") {
+            let name: String = chart.text("name")
+            inputs.append(chartHome(in: map).appending(name))
+            guard chart["repo"] != nil, let version = chart["version"]?.scalarText else { continue }
+            inputs.append(chartHome(in: map).appending("\(name)-\(version)/\(name)"))
+        }
     }
 
     init(generatedIn directory: Path, _ permissions: Permissions) {
@@ -120,21 +114,6 @@ struct Kustomization: Sendable {
             }
         }
         return result
-    }
-
-    /// Makes an entry use a directory in `charts`. Without a name for that, the entry is omitted.
-    mutating func resolve(_ entry: ChartEntry, as name: String?) {
-        var local: ValueMap = entry.value.asMap ?? ValueMap()
-        local["repo"] = nil
-        local["name"] = name.map(Value.string)
-        let replacement: Value? = name == nil ? nil : .map(local)
-        let entries: [Value] = content["helmCharts"]?.asList ?? []
-        content["helmCharts"] = .list(entries.compactMap { $0 == entry.value ? replacement : $0 })
-        guard name == nil else { return }
-        omissions.append(
-            Omission(
-                line: entry.line, part: "the chart \(entry.chart.title) is not downloaded",
-                remedy: permissions.downloadRemedy))
     }
 
     /// Returns an entry of `images`, or an empty one.
@@ -216,7 +195,6 @@ struct Kustomization: Sendable {
             omissions.append(Omission(line: line, part: "a Helm chart", remedy: RenderSandbox.remedy))
             return nil
         }
-        if let chart = needs.chart { remoteCharts.append(ChartEntry(line: line, value: element, chart: chart)) }
         // kustomize rejects an absolute base, so that stays as it is.
         return isBase && !texts[0].hasPrefix("/") ? .string(paths[0].resolved.relative(to: directory)) : element
     }
@@ -225,8 +203,7 @@ struct Kustomization: Sendable {
         var needs = Needs(paths: Self.references(in: element, key: field))
         if field.hasPrefix("helmChart"), let url = element.asMap.flatMap({ $0["repo"] ?? $0["chartRepoUrl"] })?.asString
         {
-            needs.chart = element.asMap.flatMap(remoteChart)
-            if needs.chart == nil { needs.download = "the chart from \(url)" }
+            needs.download = "the chart from \(url)"
         }
         guard let text = element.asString, Self.resourceFields.contains(field) || Self.pluginFields.contains(field)
         else { return needs }
@@ -247,16 +224,6 @@ struct Kustomization: Sendable {
             if map["repo"] != nil { needs.download = "the chart from \(map.text("repo"))" }
         }
         return needs
-    }
-
-    /// Returns nil if kustomize may take another chart than `helm pull` would.
-    private func remoteChart(of entry: ValueMap) -> RemoteChart? {
-        let chart = RemoteChart(
-            repository: entry.text("repo"), name: entry.text("name"), version: entry["version"]?.scalarText ?? "")
-        guard !hasHelmGlobals, entry["devel"] == nil, !chart.repository.isEmpty, !chart.title.contains("${"),
-            !directory.appending("charts/\(chart.name)").exists
-        else { return nil }
-        return chart
     }
 
     /// Says why a path is withheld.
