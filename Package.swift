@@ -208,7 +208,7 @@ targets += group(
         module(
             "Transport",
             uses: """
-                CFastGzip CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix
+                CFastGzip CNghttp2 COpenSSL CZlib DequeModule Encodings Logging NIOConcurrencyHelpers NIOCore NIOPosix
                 PKI Threads
                 """,
             lifetimes),

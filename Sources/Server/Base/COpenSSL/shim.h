@@ -134,54 +134,23 @@ static inline void martlet_ssl_ctx_no_resumption(SSL_CTX *context) {
     SSL_CTX_set_num_tickets(context, 0);
 }
 
-// Of several trusted CAs with one name, OpenSSL takes the first unless key identifiers tell them apart. Go tries all.
-static inline int martlet_find_issuer(X509 **issuer, X509_STORE_CTX *context, X509 *certificate) {
-    STACK_OF(X509) *named = X509_STORE_CTX_get1_certs(context, X509_get_issuer_name(certificate));
-    X509 *found = NULL;
-    for (int index = 0; sk_X509_num(named) > 1 && index < sk_X509_num(named); index++) {
-        X509 *candidate = sk_X509_value(named, index);
-        EVP_PKEY *key = X509_get0_pubkey(candidate);
-        if (found != NULL && X509_cmp_current_time(X509_get0_notAfter(found)) > 0
-            && X509_cmp_current_time(X509_get0_notBefore(found)) < 0) break;
-        ERR_set_mark();
-        if (key != NULL && X509_check_issued(candidate, certificate) == X509_V_OK && X509_verify(certificate, key) == 1)
-            found = candidate;
-        ERR_pop_to_mark();
-    }
-    *issuer = found != NULL && X509_up_ref(found) == 1 ? found : NULL;
-    sk_X509_pop_free(named, X509_free);
-    return *issuer != NULL ? 1 : X509_STORE_CTX_get1_issuer(issuer, context, certificate);
-}
-// Go judges the purpose of a certificate by its extended key usage alone, which may also be "any".
-static inline int martlet_allow_purpose(int is_valid, X509_STORE_CTX *context, uint32_t usage) {
-    if (is_valid || X509_STORE_CTX_get_error(context) != X509_V_ERR_INVALID_PURPOSE) return is_valid;
-    if ((X509_get_extended_key_usage(X509_STORE_CTX_get_current_cert(context)) & (usage | XKU_ANYEKU)) == 0) return 0;
-    X509_STORE_CTX_set_error(context, X509_V_OK);
-    return 1;
-}
-static inline int martlet_allow_client(int is_valid, X509_STORE_CTX *context) {
-    return martlet_allow_purpose(is_valid, context, XKU_SSL_CLIENT);
-}
-static inline int martlet_allow_server(int is_valid, X509_STORE_CTX *context) {
-    return martlet_allow_purpose(is_valid, context, XKU_SSL_SERVER);
-}
-// Has a store verify certificates as Go does. Every certificate in it is trusted, also an intermediate CA.
-static inline void martlet_store_verify_as_go(X509_STORE *store, int of_servers) {
-    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-    X509_STORE_set_get_issuer(store, martlet_find_issuer);
-    X509_STORE_set_verify_cb(store, of_servers ? martlet_allow_server : martlet_allow_client);
-}
-
-// The seconds since 1970 between which all certificates of a verified chain are valid.
-static inline void martlet_chain_validity(X509_STORE_CTX *context, long long *from, long long *until) {
-    STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(context);
-    for (int index = 0; index < sk_X509_num(chain); index++) {
-        const X509 *certificate = sk_X509_value(chain, index);
-        long long first = martlet_asn1_seconds(X509_get0_notBefore(certificate));
-        long long last = martlet_asn1_seconds(X509_get0_notAfter(certificate));
-        if (first > *from) *from = first;
-        if (last < *until) *until = last;
-    }
+// Checks encoded GeneralNames against encoded NameConstraints. Returns X509_V_OK or a verification error.
+static inline int martlet_check_names(const unsigned char *names_der, long names_count,
+                                      const unsigned char *constraints_der, long constraints_count) {
+    GENERAL_NAMES *names = d2i_GENERAL_NAMES(NULL, &names_der, names_count);
+    NAME_CONSTRAINTS *constraints = (NAME_CONSTRAINTS *)ASN1_item_d2i(NULL, &constraints_der, constraints_count,
+                                                                      ASN1_ITEM_rptr(NAME_CONSTRAINTS));
+    X509 *holder = X509_new();
+    int result = X509_V_ERR_UNSPECIFIED;
+    // The check sees the names only after OpenSSL has cached the extensions, which EXFLAG_SET confirms.
+    if (names != NULL && constraints != NULL && holder != NULL
+        && X509_add1_ext_i2d(holder, NID_subject_alt_name, names, 0, X509V3_ADD_DEFAULT) == 1
+        && (X509_get_extension_flags(holder) & EXFLAG_SET) != 0)
+        result = NAME_CONSTRAINTS_check(holder, constraints);
+    X509_free(holder);
+    NAME_CONSTRAINTS_free(constraints);
+    GENERAL_NAMES_free(names);
+    return result;
 }
 
 // What a server speaks (ALPN), in the order in which it prefers it. HTTP: without a common protocol

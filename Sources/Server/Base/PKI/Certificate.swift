@@ -28,6 +28,34 @@ public struct Certificate: Sendable {
         self.handle = handle
     }
 
+    /// - Parameter raw: An `X509 *`, which its owner may free afterwards.
+    package init(sharing raw: OpaquePointer) {
+        unsafe X509_up_ref(raw)
+        unsafe handle = CertificateHandle(owning: raw)
+    }
+
+    /// Returns the certificates in a bundle of servers' CAs. As in Go, damaged ones are skipped.
+    package static func readable(inBundle pem: [UInt8]) -> [Certificate] {
+        guard let bio = unsafe memoryBIO(pem) else { return [] }
+        defer { unsafe BIO_free(bio) }
+        return unsafe readable(from: bio)
+    }
+
+    /// - Parameter bio: A `BIO *` with a bundle.
+    package static func readable(from bio: OpaquePointer) -> [Certificate] {
+        var found: [Certificate] = []
+        while unsafe BIO_ctrl(bio, BIO_CTRL_EOF, 0, nil) != 1 {
+            do throws(PKIError) {
+                guard let block = unsafe try PEMBlock.next(bio) else { break }
+                if block.label == "CERTIFICATE" { found.append(try Certificate(der: block.der)) }
+            } catch { continue }
+        }
+        return found
+    }
+
+    /// - Parameter store: An `X509_STORE *`.
+    package func add(to store: OpaquePointer?) { unsafe X509_STORE_add_cert(store, handle.raw) }
+
     /// Parses every certificate of a PEM text, in order.
     public static func all(pem: [UInt8]) throws(PKIError) -> [Certificate] {
         var found: [Certificate] = []
@@ -93,15 +121,6 @@ public struct Certificate: Sendable {
     public func belongs(to key: PrivateKey) -> Bool {
         defer { ERR_clear_error() }
         return unsafe X509_check_private_key(handle.raw, key.handle.raw) == 1
-    }
-
-    /// Whether it is signed with `issuer`'s key and names `issuer`. Does not check validity periods and key
-    /// usage.
-    public func isSigned(by issuer: Certificate) throws(PKIError) -> Bool {
-        let key = try issuer.publicKey
-        defer { ERR_clear_error() }
-        return unsafe X509_check_issued(issuer.handle.raw, handle.raw) == Int32(X509_V_OK)
-            && X509_verify(handle.raw, key.handle.raw) == 1
     }
 
     /// Whether the certificate is valid for a server with this DNS name or IP address.

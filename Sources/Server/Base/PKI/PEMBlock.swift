@@ -20,7 +20,7 @@ struct PEMBlock {
         return blocks
     }
 
-    private static func next(_ bio: OpaquePointer) throws(PKIError) -> PEMBlock? {
+    static func next(_ bio: OpaquePointer) throws(PKIError) -> PEMBlock? {
         var name: UnsafeMutablePointer<CChar>?
         var header: UnsafeMutablePointer<CChar>?
         var bytes: UnsafeMutablePointer<UInt8>?

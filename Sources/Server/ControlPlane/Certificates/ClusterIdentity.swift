@@ -146,6 +146,9 @@ struct ClusterIdentity: Sendable {
         guard end > nowSeconds + Self.renewalSeconds else {
             return ("ends at \(Timestamp(seconds: end).rfc3339)", end > nowSeconds)
         }
+        guard certificate.hasKeyIdentifier(of: authorityCertificate) else {
+            return ("has the key identifier of an earlier ca.crt, which clients such as curl reject", true)
+        }
         let missing = servingNames.first { name in
             // No server is called `*.example.com`, but another name that this stands for.
             !certificate.isValid(forServer: name.hasPrefix("*") ? "any" + name.dropFirst() : name)

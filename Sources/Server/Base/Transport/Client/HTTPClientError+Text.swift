@@ -1,3 +1,5 @@
+import PKI
+
 extension HTTPClientError {
     /// The message of Go's HTTP client for the same error, because operators know these messages and search for them.
     ///
@@ -35,14 +37,12 @@ extension TLSError {
         }
     }
 
-    /// Returns Go's message for OpenSSL's verification error.
-    private static func verdict(_ reason: String, _ name: String) -> String {
-        if reason.contains("expired") || reason.contains("not yet valid") {
-            return "certificate has expired or is not yet valid"
+    /// Returns Go's message for a verification error.
+    private static func verdict(_ problem: ChainProblem, _ name: String) -> String {
+        switch problem {
+        case .expired, .notYetValid: "certificate has expired or is not yet valid"
+        case .wrongName: "certificate is not valid for \(name)"
+        default: "\(problem)"
         }
-        if reason.contains("mismatch") { return "certificate is not valid for \(name)" }
-        let isUnknown = ["issuer", "self-signed", "self signed", "first certificate"]
-            .contains { reason.contains($0) }
-        return isUnknown ? "certificate signed by unknown authority" : reason
     }
 }

@@ -1,9 +1,7 @@
-internal import COpenSSL
+import PKI
 
-/// Verifies client certificates against the trusted CAs. Owns an `X509_STORE *`.
-///
-/// Every certificate in the store is a trust anchor, so an intermediate CA works without its root.
-@safe final class ClientVerifier: @unchecked Sendable {
+/// Verifies client certificates against the trusted CAs.
+final class ClientVerifier: Sendable {
     /// The result of a verification, and the seconds since 1970 in which it is valid.
     struct Verdict: Equatable {
         let certificate: ConnectionInfo.PeerCertificate
@@ -15,25 +13,14 @@ internal import COpenSSL
     /// A refused certificate is verified again after this time, because it may not be valid yet.
     private static let refusalSeconds: Int64 = 10
 
-    /// OpenSSL does the locking.
-    private let store: OpaquePointer
+    private let pool: CertificatePool
     /// Verifies the certificates of front proxies; nil if there are none.
     private let proxies: ClientVerifier?
 
-    init(_ authorities: CertificateList, proxies: ClientVerifier? = nil) throws(TLSError) {
+    init(_ authorities: CertificateList, proxies: ClientVerifier? = nil) {
         self.proxies = proxies
-        ERR_clear_error()
-        guard let store = unsafe X509_STORE_new() else {
-            throw .unusableIdentity("client CA: \(popOpenSSLError())")
-        }
-        // The formatter would join `unsafe` and the name.
-        // swift-format-ignore
-        for unsafe authority in unsafe authorities.raw { unsafe X509_STORE_add_cert(store, authority) }
-        unsafe martlet_store_verify_as_go(store, 0)
-        unsafe self.store = store
+        pool = CertificatePool(unsafe authorities.raw.map { unsafe Certificate(sharing: $0) })
     }
-
-    deinit { unsafe X509_STORE_free(store) }
 
     /// Verifies `certificate` as a client certificate.
     ///
@@ -48,29 +35,13 @@ internal import COpenSSL
     }
 
     private func ownVerdict(on certificate: OpaquePointer, chain: OpaquePointer?, nowSeconds: Int64) -> Verdict {
-        defer { ERR_clear_error() }
-        let refusalValidity = nowSeconds...nowSeconds + Self.refusalSeconds
-        guard let context = unsafe X509_STORE_CTX_new() else {
-            return Verdict(certificate: .unverified(reason: "no memory"), validity: refusalValidity)
+        do throws(ChainProblem) {
+            let validity: ClosedRange<Int64> =
+                try unsafe pool.verify(peer: certificate, others: chain, for: .client, nowSeconds: nowSeconds)
+            return unsafe Verdict(certificate: .verified(ClientCertificate(certificate)), validity: validity)
+        } catch {
+            return Verdict(
+                certificate: .unverified(reason: "\(error)"), validity: nowSeconds...nowSeconds + Self.refusalSeconds)
         }
-        defer { unsafe X509_STORE_CTX_free(context) }
-        guard unsafe X509_STORE_CTX_init(context, store, certificate, chain) == 1 else {
-            return Verdict(certificate: .unverified(reason: "no memory"), validity: refusalValidity)
-        }
-        unsafe X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_CLIENT)
-        unsafe X509_STORE_CTX_set_time(context, 0, Int(nowSeconds))
-        guard unsafe X509_verify_cert(context) == 1 else {
-            let reason = verificationText(Int(unsafe X509_STORE_CTX_get_error(context)))
-            return Verdict(certificate: .unverified(reason: reason), validity: refusalValidity)
-        }
-        var (from, until) = (Int64.min, Int64.max)
-        unsafe martlet_chain_validity(context, &from, &until)
-        return unsafe Verdict(
-            certificate: .verified(ClientCertificate(certificate)),
-            validity: min(from, nowSeconds)...max(until, nowSeconds))
     }
-}
-
-func verificationText(_ verdict: Int) -> String {
-    unsafe String(cString: X509_verify_cert_error_string(verdict))
 }

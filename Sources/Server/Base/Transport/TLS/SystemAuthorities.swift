@@ -1,10 +1,11 @@
 internal import COpenSSL
 import Glibc
+import PKI
 
-/// The CAs that the operating system trusts, wherever its distribution keeps them. Owns its `X509_STORE *`.
+/// The CAs that the operating system trusts, wherever its distribution keeps them.
 ///
 /// OpenSSL knows the place of the distribution that it was built for, and no other.
-@safe final class SystemAuthorities: @unchecked Sendable {
+struct SystemAuthorities: Sendable {
     /// The first one that can be read is used.
     ///
     /// - Source: crypto/x509/root_linux.go in Go.
@@ -25,35 +26,27 @@ import Glibc
         return unsafe String(cString: value)
     }
 
-    let store: OpaquePointer
+    let pool: CertificatePool
 
     init(files: [String], directories: [String]) {
-        guard let store = unsafe X509_STORE_new() else { preconditionFailure("no memory") }
-        unsafe self.store = store
-        unsafe martlet_store_verify_as_go(store, 1)
-        _ = files.first { add(file: $0) }
-        for directory in directories {
-            for name in Self.names(in: directory) { _ = add(file: "\(directory)/\(name)") }
+        var found: [Certificate] = []
+        for file in files {
+            guard let certificates = Self.certificates(in: file) else { continue }
+            found = certificates
+            break
         }
+        for directory in directories {
+            for name in Self.names(in: directory) { found += Self.certificates(in: "\(directory)/\(name)") ?? [] }
+        }
+        pool = CertificatePool(found)
     }
 
-    deinit { unsafe X509_STORE_free(store) }
-
-    /// Adds the certificates of a file, except damaged ones. Returns false if it cannot be read.
-    private func add(file: String) -> Bool {
+    /// Returns nil if the file cannot be read.
+    private static func certificates(in file: String) -> [Certificate]? {
         defer { ERR_clear_error() }
-        guard let bio = unsafe BIO_new_file(file, "r") else { return false }
+        guard let bio = unsafe BIO_new_file(file, "r") else { return nil }
         defer { unsafe BIO_free(bio) }
-        while true {
-            ERR_clear_error()
-            if let certificate = unsafe PEM_read_bio_X509(bio, nil, nil, nil) {
-                unsafe X509_STORE_add_cert(store, certificate)
-                unsafe X509_free(certificate)
-                continue
-            }
-            let isAtEnd = Int(ERR_peek_last_error() & 0x7f_ffff) == Int(PEM_R_NO_START_LINE)
-            if unsafe isAtEnd || BIO_ctrl(bio, BIO_CTRL_EOF, 0, nil) == 1 { return true }
-        }
+        return unsafe Certificate.readable(from: bio)
     }
 
     private static func names(in directory: String) -> [String] {

@@ -7,6 +7,8 @@ import PKI
     let isServer: Bool
     /// Verifies client certificates; nil if the server requests none.
     private(set) var clientVerifier: ClientVerifier?
+    /// Verifies the certificates of servers; nil if the client accepts any.
+    private(set) var serverAuthorities: CertificatePool?
     /// The contexts for certain server names. Not changed once there are connections.
     private var named: [(context: TLSContext, names: [String], certificate: Certificate)] = []
 
@@ -100,9 +102,9 @@ import PKI
                 for unsafe authority in unsafe authorities.raw {
                     unsafe SSL_CTX_add_client_CA(context.raw, authority)
                 }
-                proxies = try ClientVerifier(authorities)
+                proxies = ClientVerifier(authorities)
             }
-            context.clientVerifier = try ClientVerifier(authorities, proxies: proxies)
+            context.clientVerifier = ClientVerifier(authorities, proxies: proxies)
         }
         return context
     }
@@ -116,18 +118,17 @@ import PKI
     ) throws(TLSError) -> TLSContext {
         let context = try TLSContext(isServer: false)
         if !chainPEM.isEmpty { try context.useIdentity(chainPEM: chainPEM, keyPEM: keyPEM) }
-        if serverCAsPEM.isEmpty {
-            if verifiesServer { unsafe SSL_CTX_set1_cert_store(context.raw, system().store) }
-        } else {
-            let authorities = try CertificateList(pem: serverCAsPEM, called: "server CA")
-            // The formatter would join `unsafe` and the name.
-            // swift-format-ignore
-            for unsafe authority in unsafe authorities.raw {
-                unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(context.raw), authority)
-            }
-            unsafe martlet_store_verify_as_go(SSL_CTX_get_cert_store(context.raw), 1)
+        let authorities: [Certificate] = Certificate.readable(inBundle: serverCAsPEM)
+        guard serverCAsPEM.isEmpty || !authorities.isEmpty else {
+            throw .unusableIdentity("server CA: no usable PEM certificate")
         }
-        unsafe SSL_CTX_set_verify(context.raw, verifiesServer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nil)
+        // OpenSSL uses its store only to complete the client's own chain.
+        for authority in authorities { unsafe authority.add(to: SSL_CTX_get_cert_store(context.raw)) }
+        guard verifiesServer else { return context }
+        context.serverAuthorities = serverCAsPEM.isEmpty ? system().pool : CertificatePool(authorities)
+        unsafe SSL_CTX_set_verify(context.raw, SSL_VERIFY_PEER, nil)
+        unsafe SSL_CTX_set_cert_verify_callback(
+            context.raw, { store, _ in unsafe TLSSession.acceptsServer(in: store) ? 1 : 0 }, nil)
         return context
     }
 

@@ -1,4 +1,5 @@
 internal import COpenSSL
+public import PKI
 
 /// Errors of certificates, keys and TLS connections.
 public enum TLSError: Error, Equatable, CustomStringConvertible {
@@ -10,7 +11,7 @@ public enum TLSError: Error, Equatable, CustomStringConvertible {
     /// The connection broke after the handshake.
     case connectionFailed(String)
     /// The client does not trust the server's certificate.
-    case untrustedServer(String)
+    case untrustedServer(ChainProblem)
 
     public var description: String {
         switch self {

@@ -16,6 +16,9 @@ import PKI
     private let context: TLSContext
     private let raw: OpaquePointer
     private let window: UnsafeMutablePointer<martlet_window>
+    private let serverName: String?
+    /// Nil until a client has verified its server.
+    private var serverVerdict: Result<Void, ChainProblem>?
     package private(set) var isEstablished = false
     /// The peer announced that it sends no more data.
     package private(set) var isClosedByPeer = false
@@ -31,6 +34,7 @@ import PKI
             throw .handshakeFailed(popOpenSSLError())
         }
         self.context = context
+        self.serverName = serverName
         unsafe self.raw = raw
         unsafe window = .allocate(capacity: 1)
         unsafe window.initialize(to: martlet_window())
@@ -40,7 +44,8 @@ import PKI
             unsafe SSL_set_accept_state(raw)
         } else {
             unsafe SSL_set_connect_state(raw)
-            if let serverName { try expect(serverName) }
+            unsafe SSL_set_ex_data(raw, 0, Unmanaged.passUnretained(self).toOpaque())
+            if let serverName { try announce(serverName) }
         }
     }
 
@@ -49,18 +54,37 @@ import PKI
         unsafe window.deallocate()
     }
 
-    private func expect(_ serverName: String) throws(TLSError) {
-        let parameters = unsafe SSL_get0_param(raw)
-        if unsafe X509_VERIFY_PARAM_set1_ip_asc(parameters, serverName) == 1 { return }
+    /// Sends the name in the handshake (SNI), unless it is an IP address.
+    private func announce(_ serverName: String) throws(TLSError) {
+        if let address = unsafe a2i_IPADDRESS(serverName) { return unsafe ASN1_OCTET_STRING_free(address) }
         ERR_clear_error()
-        // As in Go, only alternative names count, and `*` stands for a whole label.
-        unsafe SSL_set_hostflags(
-            raw, UInt32(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS))
-        guard unsafe martlet_ssl_server_name(raw, serverName) == 1,
-            unsafe SSL_set1_host(raw, serverName) == 1
-        else {
+        guard unsafe martlet_ssl_server_name(raw, serverName) == 1 else {
             throw .handshakeFailed("server name \(serverName): \(popOpenSSLError())")
         }
+    }
+
+    /// Verifies a server during the handshake, before the client has sent its own certificate.
+    ///
+    /// - Parameter store: The `X509_STORE_CTX *` with the server's certificates.
+    static func acceptsServer(in store: OpaquePointer?) -> Bool {
+        unsafe X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED)
+        guard let ssl = unsafe X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()),
+            let owner = unsafe SSL_get_ex_data(OpaquePointer(ssl), 0),
+            let certificate = unsafe X509_STORE_CTX_get0_cert(store)
+        else { return false }
+        let session: TLSSession = unsafe Unmanaged<TLSSession>.fromOpaque(owner).takeUnretainedValue()
+        guard let pool = session.context.serverAuthorities else { return false }
+        do throws(ChainProblem) {
+            _ = try unsafe pool.verify(
+                peer: certificate, others: X509_STORE_CTX_get0_untrusted(store), for: .server(name: session.serverName),
+                nowSeconds: Int64(time(nil)))
+        } catch {
+            session.serverVerdict = .failure(error)
+            return false
+        }
+        session.serverVerdict = .success(())
+        unsafe X509_STORE_CTX_set_error(store, X509_V_OK)
+        return true
     }
 
     /// Keeps 34 KB while the connection is idle, instead of allocating a buffer for each record.
@@ -133,11 +157,8 @@ import PKI
     }
 
     private func handshakeError() -> TLSError {
-        let verdict = unsafe SSL_get_verify_result(raw)
         let reason = popOpenSSLError()
-        if unsafe SSL_is_server(raw) == 0, verdict != Int(X509_V_OK) {
-            return .untrustedServer(verificationText(verdict))
-        }
+        if case .failure(let problem)? = serverVerdict { return .untrustedServer(problem) }
         return .handshakeFailed(reason)
     }
 
@@ -207,10 +228,7 @@ import PKI
             return verdict(by: verifier, nowSeconds: Int64(time(nil)))?.certificate ?? .none
         }
         guard let certificate = unsafe SSL_get0_peer_certificate(raw) else { return .none }
-        let verdict = unsafe SSL_get_verify_result(raw)
-        guard verdict == Int(X509_V_OK) else {
-            return .unverified(reason: verificationText(verdict))
-        }
+        guard case .success? = serverVerdict else { return .unverified(reason: "it was not verified") }
         return unsafe .verified(ClientCertificate(certificate))
     }
 
