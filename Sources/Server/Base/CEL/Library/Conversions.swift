@@ -142,7 +142,7 @@ extension Library {
         case .bool(let bool): return .string(bool ? "true" : "false")
         case .int(let int): return .string(String(int))
         case .uint(let uint): return .string(String(uint))
-        case .double(let double): return .string(double.shown)
+        case .double(let double): return .string(double.converted)
         case .bytes(let bytes):
             guard let text = String(validating: bytes, as: UTF8.self) else {
                 throw EvaluationError("invalid UTF-8 in bytes, cannot convert to string")
@@ -189,6 +189,20 @@ extension Library {
 }
 
 extension Double {
+    /// The result of `string()`. Like Go's `%g`, it has an exponent from one million up.
+    fileprivate var converted: String {
+        let text: String = "\(magnitude)"
+        let prefix: String = sign == .minus ? "-" : ""
+        guard isFinite else { return shown }
+        guard magnitude >= 1e6 else { return prefix + magnitude.shown }
+        guard !text.contains("e") else { return prefix + text }
+        let exponent: Int = text.prefix { $0 != "." }.count - 1
+        var digits: String = text.filter { $0 != "." }
+        while digits.hasSuffix("0") { digits.removeLast() }
+        let fraction: String = digits.count > 1 ? ".\(digits.dropFirst())" : ""
+        return "\(prefix)\(digits.prefix(1))\(fraction)e+\(exponent < 10 ? "0" : "")\(exponent)"
+    }
+
     /// Formatted like Go's `strconv.FormatFloat(x, 'g', -1, 64)`, except for the exponents of large numbers.
     var shown: String {
         if isNaN { return "NaN" }
