@@ -101,6 +101,7 @@ def test_a_webhook_decides_about_some_requests(tmp_path, desk):
     for verb, answer in (("list", "yes"), ("create", "no")):
         can = kubectl.run("auth", "can-i", verb, "configmaps", "--as", "nobody")
         assert can.stdout.split()[0] == answer
+        assert desk.asked[-1]["resourceAttributes"]["version"] == "*"
     eventually(lambda: kubectl("get", "configmaps", "--as", "nobody", "-o", "name").startswith("configmap/"))
     kubectl("create", "clusterrolebinding", "writers", "--clusterrole=edit", "--user=nobody")
     kubectl("create", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": [

@@ -190,7 +190,7 @@ private struct Question {
         }
         var attributes = Attributes(
             user: user, verb: resource.verb, apiGroup: resource.group,
-            apiVersion: resource.version, resource: resource.resource,
+            apiVersion: resource.version.isEmpty ? "*" : resource.version, resource: resource.resource,
             subresource: resource.subresource, namespace: resource.namespace,
             name: resource.name)
         let selectors = ReviewedSelectors(resource)
