@@ -14,7 +14,7 @@ build_release() {
         printf '%s\n' "$MARTLET_RELEASE"
         return
     fi
-    need_build_packages binutils
+    need_build_packages binutils python3
     open_cache
     announce_first_build release "15 to 40 minutes on two cores"
     if "$here/packaging/components.py" archives >/dev/null; then in_cache release build_static
@@ -23,9 +23,11 @@ build_release() {
         rm -f "$here/.build/release/martlet.inputs"
         in_cache release build_martlet release swift_build -c release
     fi
-    # The linker keeps this function only if Swift's library calls it.
-    nm "$here/.build/release/martlet" | grep __wrap__swift_stdlib_getNormData >/dev/null \
-        || fail "hashing text can take quadratic time with this Swift: use 6.3, or adapt CPortability/string_comparison.c"
+    local replaced=(string_comparison.c)
+    # As in Package.swift, later versions keep their own Mutex.
+    [[ $(swift --version 2>&1) != *'Swift version 6.3'* ]] || replaced+=(mutex.c)
+    "$here/packaging/replacements.py" "$here/.build/release/martlet" \
+        "${replaced[@]/#/"$here"/Sources/Server/Base/CPortability/}" || fail "do not use this build"
     printf '%s\n' "$here/.build/release"
 }
 

@@ -19,7 +19,7 @@ jobs:
           - {runner: ubuntu-24.04, crc: sse4_2}
           - {runner: ubuntu-24.04-arm, crc: crc32}
     runs-on: ${{ matrix.runner }}
-    container: swift:6.3-bookworm
+    container: swift:6.3.1-bookworm
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
@@ -39,7 +39,7 @@ jobs:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
     # The static libraries of a newer system need a newer glibc.
-    container: swift:6.3-bookworm
+    container: swift:6.3.1-bookworm
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
@@ -108,18 +108,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - {runner: ubuntu-22.04, packages: ubuntu-24.04}
-          - {runner: ubuntu-24.04, packages: ubuntu-24.04}
-          - {runner: ubuntu-24.04-arm, packages: ubuntu-24.04-arm}
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - uses: actions/download-artifact@v8
         with:
-          name: packages-${{ matrix.packages }}
+          name: packages-${{ matrix.runner }}
           path: packages
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - name: Set up a cluster
         run: |
           sudo dpkg --install packages/martlet_*.deb

@@ -17,7 +17,7 @@ jobs:
   ubuntu:
     runs-on: ubuntu-24.04
     container:
-      image: swift:6.3
+      image: swift:6.3.1
       options: --init
     timeout-minutes: 60
     steps:
@@ -30,7 +30,7 @@ jobs:
   all:
     runs-on: ubuntu-24.04
     container:
-      image: swift:6.3-bookworm
+      image: swift:6.3.1-bookworm
       # The tests of partitions, full disks and packages create namespaces and mounts.
       options: --init --privileged
     timeout-minutes: 150
@@ -40,7 +40,7 @@ jobs:
           persist-credentials: false
           # tools/check-instructions reads the history.
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: git config --global --add safe.directory '*'
