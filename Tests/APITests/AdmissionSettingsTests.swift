@@ -81,7 +81,14 @@ struct AdmissionSettingsTests {
     @Test("are refused where they say nothing that is known")
     func refusals() {
         let texts = [
-            ("LimitRanger", "{}", #"plugin "LimitRanger" cannot be configured"#),
+            (
+                "ValidatingAdmissionPolicy",
+                #"""
+                {"apiVersion":"apiserver.config.k8s.io/v1","kind":"ValidatingAdmissionPolicyConfiguration",
+                 "staticManifestsDir":"/a"}
+                """#,
+                #"plugin "ValidatingAdmissionPolicy": staticManifestsDir: is not supported: create its objects through the API"#
+            ),
             (
                 "ResourceQuota", #"{"kind":"Configuration"}"#,
                 #"plugin "ResourceQuota": takes a ResourceQuotaConfiguration of apiserver.config.k8s.io/v1"#

@@ -87,7 +87,6 @@ struct EncryptionTests {
             (#""secrets""#, keys("aesgcm", ("k", "%")), #""REDACTED": secrets must be base64 encoded"#),
             (#""secrets""#, keys("aescbc", ("k", "AAAA")), "secret is not of the expected length, got 3"),
             (#""secrets""#, keys("aesgcm", ("", one)), "keys[0].name: Required value: name is a mandatory field"),
-            (#""secrets""#, keys("aescbc", ("k", one), ("k", two)), #"keys[1].name: Duplicate value: "k""#),
             (#""secrets""#, #"{"aesgcn": {}}"#, #"unknown field "resources[0].providers[0].aesgcn""#),
             (#""secrets""#, #"{"aesgcm": {"keys": [{"secret:\#(one)": null}]}}"#, "keys[0]: has an unknown field"),
             (#""secrets""#, "{}", "provider does not contain any of the expected providers"),

@@ -40,13 +40,38 @@ struct KubeconfigTests {
         #expect(try await config.credentials.current().authorization == "Bearer secret")
     }
 
+    @Test("can have a password in its URL, and entries without names")
+    func unusual() async throws {
+        let yaml: String = "{clusters: [{cluster: {server: 'https://a:%62@host:1/p@q'}}], users: [{user: {token: t}}]}"
+        let config = try Kubeconfig(yaml: Array(yaml.utf8), folder: "")
+        #expect(config.authority == "host:1" && config.pathPrefix == "/p@q")
+        #expect(try await config.credentials.current().authorization == "Basic YTpi")
+    }
+
+    @Test("gives a webhook only the credentials for its host")
+    func webhookUsers() async throws {
+        let path: String = NSTemporaryDirectory() + "/\(UUID().uuidString)"
+        let users: String = "\n- {name: a.b.svc, user: {token: a}}\n- {name: '*.c.svc', user: {token: c}}"
+        try (text + users).write(toFile: path, atomically: false, encoding: .utf8)
+        let file = try WebhookUsers(path: path)
+        try FileManager.default.removeItem(atPath: path)
+        let tokens: [(String, String?)] = [
+            ("a.b.svc:443", "a"), ("a.b.svc", "a"), ("a.b.svc:8443", nil), ("x.y.c.svc:443", "c"), ("c.svc", nil),
+            ("a.b.svc.example.org", nil), ("127.0.0.1:6443", "secret"), ("127.0.0.1:6444", nil),
+        ]
+        for (authority, token) in tokens {
+            let header: String? = try await file.identity(for: authority)?.headers["authorization"]
+            #expect(header == token.map { "Bearer \($0)" })
+        }
+        #expect(file.withheld != nil)
+    }
+
     @Test(
         "is refused with the place that is wrong",
         arguments: [
             ("current-context: here", "current-context: nowhere", "contexts: no entry \"nowhere\" with a context"),
             ("current-context: here", "", "current-context: not set"),
             ("https://127", "127", "does not begin with https://"),
-            ("https://", "https://a:b@", "remove the user and password"),
             (":6443", ":many", "has no port that is a number"),
             ("token: secret", "token: 12345", "token: not text; put its value between quotes"),
             ("clusters:", "clusters: none\nothers:", "clusters: not a list"),

@@ -431,6 +431,23 @@ struct ConfigFileTests {
         try ConfigFile(Array(yaml.utf8), path: "f").words(for: Serve.parseQuickly([]))
     }
 
+    @Test(
+        "has one certificate in a list, or several",
+        arguments: [
+            ("[a.crt, a.key]", ["a.crt,a.key"]), ("[a, 'b:x', z]", ["a,b:x,z"]), ("['a,b:x', z]", ["a,b:x,z"]),
+            ("['a,b', 'c,d:x,z']", ["a,b", "c,d:x,z"]), ("[[a, b], [c, d]]", ["a,b", "c,d"]),
+        ])
+    func namedCertificates(_ list: String, _ values: [String]) throws {
+        #expect(try words("tls-sni-cert-key: \(list)") == values.map { "--tls-sni-cert-key=\($0)" })
+    }
+
+    @Test("has a claim with commas as a list, and a quantity as any integer")
+    func otherForms() throws {
+        #expect(
+            try words("oidc-required-claim: [[a=b, c], d=e]") == ["a=b,c", "d=e"].map { "--oidc-required-claim=\($0)" })
+        #expect(try words("node-memory: 8_000") == ["--node-memory=8000"])
+    }
+
     @Test("has flags by their names")
     func flags() throws {
         #expect(

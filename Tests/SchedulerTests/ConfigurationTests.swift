@@ -116,7 +116,10 @@ struct SchedulerConfigurationTests {
             ("profiles: default", "profiles: must be a list"),
             ("percentageOfNodesToScore: 101", "percentageOfNodesToScore: must be a whole number from 0 to 100"),
             ("profiles: [{}, {}]", "profiles[0].schedulerName: is needed"),
-            ("profiles: [{plugins: {bind: {enabled: []}}}]", "profiles[0].plugins.bind.enabled: is not supported"),
+            (
+                "profiles: [{plugins: {bind: {enabled: [{name: A}]}}}]",
+                "profiles[0].plugins.bind.enabled: is not supported"
+            ),
             (
                 "profiles: [{plugins: {score: {enabled: [{name: Coscheduling}]}}}]",
                 "profiles[0].plugins.score.enabled[0].name: there is no plugin \"Coscheduling\""
@@ -136,10 +139,6 @@ struct SchedulerConfigurationTests {
             (
                 "profiles: [{pluginConfig: [{name: DynamicResources, args: {bindingTimeout: 10ms}}]}]",
                 "profiles[0].pluginConfig[0].args.bindingTimeout: must be at least 1 second"
-            ),
-            (
-                "profiles: [{pluginConfig: [{name: NodePorts, args: {}}]}]",
-                "profiles[0].pluginConfig[0].name: the plugin \"NodePorts\" has no settings here"
             ),
             (
                 "profiles: [{pluginConfig: [{name: NodeResourcesFit, args: {resources: [a]}}]}]",

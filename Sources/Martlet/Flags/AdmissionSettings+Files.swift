@@ -1,3 +1,4 @@
+import KubeClient
 import PodSecurity
 import Posix
 import Registry
@@ -8,8 +9,7 @@ extension AdmissionSettings {
     /// Reads the file of `--admission-control-config-file`, and those that it names.
     ///
     /// - Parameter path: Absolute.
-    /// - Returns: Warnings for the log.
-    mutating func configure(file path: String) throws(Problem) -> [String] {
+    mutating func configure(file path: String) throws(Problem) {
         let directory = path.dropLast { $0 != "/" }
         let main: KubernetesFile = try Self.read(path, check: Self.rejectRepeatedKeys)
         var podSecurityFile: KubernetesFile = main
@@ -22,6 +22,7 @@ extension AdmissionSettings {
             if plugin == "PodSecurity" { podSecurityFile = file }
             return file.value
         }
+        for warning in warnings { main.warn(warning, about: "plugins") }
         for (field, name) in podSecurity.impossibleExemptions {
             podSecurityFile.warn("\(field) has \"\(name)\", which is no valid name and exempts nothing", about: field)
         }
@@ -30,11 +31,28 @@ extension AdmissionSettings {
                 throw Problem(flag: "admission-control-config-file", problem: "imagePolicy.kubeConfigFile: \(error)")
             }
         }
-        return warnings
+    }
+
+    /// Reads the kubeconfigs of the webhook plugins, and returns them by their paths.
+    func webhookUsers() throws(Problem) -> [String: WebhookUsers] {
+        var found: [String: WebhookUsers] = [:]
+        for case let path? in [mutatingWebhookKubeconfig, validatingWebhookKubeconfig] where found[path] == nil {
+            let users: WebhookUsers
+            do throws(KubeconfigError) { users = try WebhookUsers(path: path) } catch {
+                throw Problem(flag: "admission-control-config-file", problem: "kubeConfigFile: \(path): \(error)")
+            }
+            for text in users.failures { FileWarnings.shared.add(text, line: 1, in: path) }
+            if let text = users.withheld { FileWarnings.shared.add(text, line: 1, in: path) }
+            found[path] = users
+        }
+        return found
     }
 
     /// The plugins that reject a repeated key in Kubernetes.
-    private static let strictPlugins: Set<String> = ["PodSecurity", "ResourceQuota"]
+    private static let strictPlugins: Set<String> = [
+        "PodSecurity", "ResourceQuota", "MutatingAdmissionWebhook", "ValidatingAdmissionWebhook",
+        "MutatingAdmissionPolicy", "ValidatingAdmissionPolicy",
+    ]
 
     /// Kubernetes tolerates repeated keys in the oldest format, which has no kind. In JSON, it leaves those of an
     /// embedded configuration to its plugin.

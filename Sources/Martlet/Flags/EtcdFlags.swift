@@ -25,7 +25,11 @@ struct EtcdFlags: ParsableArguments {
     func configuration(_ servers: String, flag: String) throws(SettingError) -> EtcdConfiguration {
         var endpoints: [EtcdEndpoint] = []
         for server in servers.split(separator: ",") {
-            guard let endpoint = EtcdEndpoint(String(server)) else {
+            // As in etcd's client, HOST:PORT uses TLS if there is a file for it.
+            let scheme: String = etcdCafile == nil && etcdCertfile == nil ? "http" : "https"
+            let isBare: Bool = !server.contains("/") && server.contains(":")
+            guard let endpoint = EtcdEndpoint(String(server)) ?? (isBare ? EtcdEndpoint("\(scheme)://\(server)") : nil)
+            else {
                 throw SettingError(flag, "takes URLs such as https://10.0.0.1:2379, not \"\(server)\"")
             }
             endpoints.append(endpoint)

@@ -174,7 +174,8 @@ extension Settings {
                 notReadySeconds: serve.admission.defaultNotReadyTolerationSeconds,
                 unreachableSeconds: serve.admission.defaultUnreachableTolerationSeconds)
             if let path = serve.admission.admissionControlConfigFile {
-                for text in try settings.configure(file: Files.absolute(path)) { warnings.append(("admission", text)) }
+                try settings.configure(file: Files.absolute(path))
+                webhookUsers = try settings.webhookUsers()
             }
             try settings.checkConfigured()
             admission = settings

@@ -19,7 +19,8 @@ extension Registry {
         TimeZoneDatabase.use(TimeZones.find)
         var admission = settings.admission
         let webhookClient: any WebhookClient =
-            admission.isIsolated ? IsolatedNetwork() : HTTPWebhookClient(egress: settings.clusterEgress)
+            admission.isIsolated
+            ? IsolatedNetwork() : HTTPWebhookClient(egress: settings.clusterEgress, users: settings.webhookUsers)
         admission.webhookClient = webhookClient
         let key = tokenKeys.signing
         var environment: Environment = .system(time)

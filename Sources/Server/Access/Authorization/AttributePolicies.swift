@@ -52,6 +52,13 @@ extension AttributePolicies.Policy {
             try self.init(unversioned: value)
             return
         }
+        if map["kind"] == .string("Policy"), map["apiVersion"] == .string("abac.authorization.kubernetes.io/v0") {
+            var fields: ValueMap = map
+            fields["kind"] = nil
+            fields["apiVersion"] = nil
+            try self.init(unversioned: .map(fields))
+            return
+        }
         self.init()
         let file = try ConfigurationMap(
             file: value, kind: "Policy", group: "abac.authorization.kubernetes.io", versions: ["v1beta1"],

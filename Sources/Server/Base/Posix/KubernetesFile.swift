@@ -49,7 +49,7 @@ extension Outline {
     }
 
     /// Returns the line of a field, or of its nearest ancestor that is written.
-    fileprivate func line(of path: Substring) -> Int {
+    package func line(of path: Substring) -> Int {
         var node: Outline = self
         for step in path.split(whereSeparator: { $0 == "." || $0 == "[" || $0 == "]" }) {
             guard let next = node[String(step)] ?? Int(step).flatMap({ node.elements.dropFirst(max($0, 0)).first })

@@ -54,6 +54,12 @@ package struct EncryptionFile: Sendable {
             for (field, name) in EncryptionConfiguration.namesWithoutResource(in: file.value) {
                 file.warn("there is no resource \"\(name)\", so this entry encrypts nothing", about: field)
             }
+            for name in configuration.ambiguousKeyNames {
+                file.warn(
+                    "two aescbc keys are named \"\(name)\", so about one in 256 values of the second cannot be read: "
+                        + "rotate to a key with a new name, and keep both until all objects are rewritten",
+                    about: "resources")
+            }
             return configuration
         } catch { throw ConfigurationError("\(path): \(error)") }
     }

@@ -112,6 +112,8 @@ package struct Settings: Sendable {
     /// The only paths of anonymous requests; empty for any.
     package var anonymousPaths: Set<String> = []
     package var admission = AdmissionSettings()
+    /// The credentials for admission webhooks, by the paths in ``admission``.
+    package var webhookUsers: [String: WebhookUsers] = [:]
     /// Concurrent requests without mutating ones, which have a limit of their own; 0 for no limit.
     package var requestsMax = 0
     package var mutatingRequestsMax = 0

@@ -1,3 +1,4 @@
+public import KubeClient
 public import Registry
 import Timeouts
 public import Transport
@@ -8,21 +9,31 @@ public final class HTTPWebhookClient: WebhookClient {
     /// The longest timeout of a webhook.
     private static let connectTimeout = Duration.seconds(30)
 
-    private let clients = HTTPClientPool<WebhookEndpoint.Server>()
+    /// Calls with different certificates never share a connection.
+    private struct Peers: Hashable {
+        let server: WebhookEndpoint.Server
+        let certificatePEM: [UInt8]
+    }
+
+    private let clients = HTTPClientPool<Peers>()
+    private let users: [String: WebhookUsers]
     private let proxies: HTTPProxies
     private let egress: (any TunnelProxy)?
 
     /// - Parameters:
     ///   - proxies: For webhooks outside the cluster.
     ///   - egress: For webhooks at Services; nil for direct connections.
-    public init(proxies: HTTPProxies = .ofProcess, egress: (any TunnelProxy)? = nil) {
+    ///   - users: The kubeconfigs that endpoints name, by their paths.
+    public init(
+        proxies: HTTPProxies = .ofProcess, egress: (any TunnelProxy)? = nil, users: [String: WebhookUsers] = [:]
+    ) {
+        self.users = users
         (self.proxies, self.egress) = (proxies, egress)
     }
 
     public func post(
         _ body: [UInt8], to endpoint: WebhookEndpoint, timeout: Duration
     ) async throws(WebhookFailure) -> WebhookAnswer {
-        let client = try client(of: endpoint.server)
         var request = HTTPClientRequest(
             .post, endpoint.target,
             headers: [
@@ -32,12 +43,30 @@ public final class HTTPWebhookClient: WebhookClient {
         // A server may close an idle connection at any time, and an admission review has no side effects.
         request.isRepeatable = true
         let result = await within(timeout) { [request] in
-            await Self.answer(client, request, endpoint.server)
+            await self.answer(to: request, at: endpoint)
         }
         guard let result else {
             throw Task.isCancelled ? WebhookFailure("context canceled") : .timedOut
         }
         return try result.get()
+    }
+
+    private func answer(
+        to request: HTTPClientRequest, at endpoint: WebhookEndpoint
+    ) async -> Result<WebhookAnswer, WebhookFailure> {
+        do throws(KubeconfigError) {
+            let file: WebhookUsers? = endpoint.kubeconfig.flatMap { users[$0] }
+            let identity: WebhookUsers.Identity? = try await file?.identity(for: endpoint.authority)
+            var request: HTTPClientRequest = request
+            for (name, value) in identity?.headers ?? HTTPHeaders() { request.headers.add(name, value) }
+            let client: HTTPClient
+            do throws(WebhookFailure) { client = try self.client(of: endpoint.server, as: identity) } catch {
+                return .failure(error)
+            }
+            let result = await Self.answer(client, request, endpoint.server)
+            if case .success(let answer) = result, answer.status == 401 { try await identity?.renew() }
+            return result
+        } catch { return .failure(WebhookFailure("getting credentials: \(error)")) }
     }
 
     private static func answer(
@@ -61,13 +90,17 @@ public final class HTTPWebhookClient: WebhookClient {
         }
     }
 
-    private func client(of server: WebhookEndpoint.Server) throws(WebhookFailure) -> HTTPClient {
+    private func client(of server: WebhookEndpoint.Server, as identity: WebhookUsers.Identity?) throws(WebhookFailure)
+        -> HTTPClient
+    {
+        let certificatePEM: [UInt8] = identity?.certificatePEM ?? []
         do throws(TLSError) {
-            return try clients.client(of: server) {
+            return try clients.client(of: Peers(server: server, certificatePEM: certificatePEM)) {
                 var configuration = HTTPClientConfiguration(
                     host: server.host, port: server.port,
                     tls: ClientTLSConfiguration(
-                        serverCAsPEM: server.authoritiesPEM, serverName: server.name))
+                        serverCAsPEM: server.authoritiesPEM, certificateChainPEM: certificatePEM,
+                        privateKeyPEM: identity?.keyPEM ?? [], serverName: server.name))
                 configuration.connectTimeout = Self.connectTimeout
                 if server.allowsProxy {
                     configuration.proxy = proxies.proxy(for: server.host, port: server.port, isSecure: true)
@@ -77,7 +110,7 @@ public final class HTTPWebhookClient: WebhookClient {
                 return configuration
             }
         } catch {
-            throw WebhookFailure("unable to load root certificates: \(error)")
+            throw WebhookFailure("unable to load \(certificatePEM.isEmpty ? "root " : "")certificates: \(error)")
         }
     }
 }

@@ -55,6 +55,15 @@ extension Credentials {
         }
     }
 
+    /// As in Go, the password in a URL takes precedence over a user's token. The user's certificate stays.
+    nonisolated func replacingAuthorization(by header: String) -> Credentials {
+        Credentials { () async throws(KubeconfigError) in
+            var credential: ClientCredential = try await self.current()
+            credential.authorization = header
+            return (credential, Credentials.fileLifetime)
+        }
+    }
+
     private final class LastCredential: Sendable {
         let credential: Mutex<ClientCredential>
 

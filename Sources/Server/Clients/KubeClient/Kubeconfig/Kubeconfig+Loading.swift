@@ -96,24 +96,31 @@ extension Kubeconfig {
         environment: [String: String] = ProcessInfo.processInfo.environment, trust: KubeconfigTrust = .named,
         plugins: PluginPolicy? = nil
     ) throws(KubeconfigError) {
-        func find(_ key: String, _ name: String) throws(KubeconfigError) -> KubeconfigEntry {
+        // As in client-go, a name that is left out is the empty name, which an entry can have.
+        func lookUp(_ key: String, _ name: String) throws(KubeconfigError) -> KubeconfigEntry? {
             for file in files {
-                for entry in try file.entries("\(key)s") where try entry.text("name") == name {
+                for entry in try file.entries("\(key)s") where try entry.text("name") ?? "" == name {
                     return try entry.entry(key) ?? KubeconfigEntry()
                 }
             }
-            // As in kubectl, a user without an entry is anonymous.
-            if key == "user" { return KubeconfigEntry() }
-            throw KubeconfigError("\(key)s: no entry \"\(name)\" with a \(key)")
+            return nil
         }
-        var name: String? = chosen
-        for file in files where name == nil { name = try file.text("current-context") }
-        guard let name else { throw KubeconfigError("current-context: not set") }
-        let context: KubeconfigEntry = try find("context", name)
-        var cluster: KubeconfigEntry = try find("cluster", try context.text("cluster") ?? "")
+        func missing(_ key: String, _ name: String) -> KubeconfigError {
+            KubeconfigError("\(key)s: no entry \"\(name)\" with a \(key)")
+        }
+        var current: String? = chosen
+        for file in files where current == nil { current = try file.text("current-context") }
+        let name: String = current ?? ""
+        guard let context = try lookUp("context", name) ?? (current == nil ? KubeconfigEntry() : nil) else {
+            throw missing("context", name)
+        }
+        let clusterName: String = try context.text("cluster") ?? ""
+        guard var cluster = try lookUp("cluster", clusterName) else {
+            throw current == nil ? KubeconfigError("current-context: not set") : missing("cluster", clusterName)
+        }
         if let server { cluster.fields["server"] = .string(server) }
-        var user = KubeconfigEntry()
-        if let userName = try context.text("user") { user = try find("user", userName) }
+        // As in kubectl, a user without an entry is anonymous.
+        let user: KubeconfigEntry = try lookUp("user", try context.text("user") ?? "") ?? KubeconfigEntry()
         try trust.check(cluster: cluster, user: user)
         try self.init(
             context: name, namespace: try context.text("namespace"), cluster: cluster, user: user,

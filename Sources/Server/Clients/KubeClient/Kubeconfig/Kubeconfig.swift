@@ -28,6 +28,8 @@ public struct Kubeconfig: Sendable {
         context: String, namespace: String?, cluster: KubeconfigEntry, user: KubeconfigEntry,
         environment: [String: String], plugins: PluginPolicy? = nil
     ) throws(KubeconfigError) {
+        var cluster: KubeconfigEntry = cluster
+        let login: String? = try Self.removeLogin(from: &cluster)
         let server = try ServerURL(of: cluster)
         let tls: ClientTLSConfiguration? = server.isSecure ? try Self.tls(cluster, user) : nil
         self.context = context
@@ -36,7 +38,8 @@ public struct Kubeconfig: Sendable {
         host = server.host
         port = server.port
         pathPrefix = server.path
-        credentials = try Credentials.of(user, at: cluster, tls, environment: environment, plugins: plugins)
+        let own = try Credentials.of(user, at: cluster, tls, environment: environment, plugins: plugins)
+        credentials = login.map(own.replacingAuthorization) ?? own
         impersonation = try Self.impersonation(user)
         let url: String? = try cluster.text("proxy-url")
         proxy =
@@ -78,6 +81,16 @@ public struct Kubeconfig: Sendable {
         var configuration: HTTPClientConfiguration = credential.certifying(configuration)
         if let authorization = credential.authorization { configuration.headers.add("authorization", authorization) }
         return configuration
+    }
+
+    /// Takes `USER:PASSWORD@` out of the server's URL, so that no message shows it. Returns it as an Authorization header.
+    private static func removeLogin(from cluster: inout KubeconfigEntry) throws(KubeconfigError) -> String? {
+        guard let url = try cluster.text("server"), let start = url.firstRange(of: "://")?.upperBound,
+            let end = url[start...].prefix(while: { $0 != "/" && $0 != "?" && $0 != "#" }).lastIndex(of: "@")
+        else { return nil }
+        cluster.fields["server"] = .string("\(url[..<start])\(url[end...].dropFirst())")
+        let login: String = PercentEncoding.decode(url[start..<end]) + (url[start..<end].contains(":") ? "" : ":")
+        return "Basic \(Base64.encode(Array(login.utf8)))"
     }
 
     private static func tls(

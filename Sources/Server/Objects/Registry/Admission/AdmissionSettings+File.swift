@@ -28,8 +28,12 @@ extension AdmissionSettings {
         var warnings: [String] = []
         for entry in entries {
             let subject = "plugin \(entry.name.quoted)"
-            guard let plugin = Admission.plugins.first(where: { $0.name == entry.name }) as? any ConfigurablePlugin
-            else { throw Self.problem("\(subject) cannot be configured") }
+            let known: (any AdmissionPlugin)? = Admission.plugins.first { $0.name == entry.name }
+            guard let plugin = known as? any ConfigurablePlugin else {
+                let reason: String = known == nil ? "does not exist" : "takes no configuration"
+                warnings.append("\(subject) \(reason), so its entry has no effect")
+                continue
+            }
             guard isEnabled(plugin) else {
                 warnings.append("\(subject) is not enabled, so its configuration has no effect")
                 continue
@@ -49,7 +53,7 @@ extension AdmissionSettings {
                 throw Self.problem("\(subject): \(error)")
             }
         }
-        return warnings.map { "--\(Self.fileFlag): \($0)" }
+        return warnings
     }
 
     /// Throws if an enabled plugin lacks the configuration that it needs.
@@ -80,7 +84,7 @@ extension AdmissionSettings {
         guard case .list(let values) = file.field("plugins") else { return [] }
         var entries: [Entry] = []
         for (map, value) in zip(maps, values) {
-            guard let name = try map.text("name") else { throw map.problem("name", "Required value") }
+            let name: String = try map.text("name") ?? ""
             entries.append(
                 Entry(name: name, path: try map.text("path") ?? "", configuration: value.field("configuration")))
         }

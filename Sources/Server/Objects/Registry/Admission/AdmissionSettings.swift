@@ -24,6 +24,9 @@ public struct AdmissionSettings: Sendable {
     public var isIsolated = false
     /// If nil, every call fails.
     public var webhookClient: (any WebhookClient)?
+    /// The paths of the kubeconfigs with the credentials for webhooks.
+    public internal(set) var mutatingWebhookKubeconfig: String?
+    public internal(set) var validatingWebhookKubeconfig: String?
     /// Defaults and exemptions of the plugin PodSecurity.
     public var podSecurity = PodSecurityConfiguration()
 

@@ -17,7 +17,9 @@ extension ConfigurablePlugin {
 
 extension ResourceQuotaPlugin: ConfigurablePlugin {
     func read(_ configuration: Value, into settings: inout AdmissionSettings) throws(ConfigurationError) {
-        settings.limitedResources = try LimitedResource.all(of: configuration)
+        let earlier: [String] = ["v1beta1", "v1alpha1"].map { "resourcequota.admission.k8s.io/\($0)" }
+        settings.limitedResources = try LimitedResource.all(
+            of: configuration.renamed(to: "ResourceQuotaConfiguration", ifKind: "Configuration", of: earlier))
     }
 }
 

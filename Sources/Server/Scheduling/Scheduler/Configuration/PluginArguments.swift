@@ -25,6 +25,9 @@ extension SchedulerProfile {
             try configureResources(arguments)
         case "NodeResourcesBalancedAllocation":
             let arguments = try arguments("resources")
+            guard weights.balancedAllocation > 0 else {
+                return notes.warnings.append((plugin.path, "\(name) is disabled, so its arguments have no effect"))
+            }
             var names: Set<String> = []
             for resource in try arguments.maps("resources", fields: ["name", "weight"]) {
                 names.insert(try resource.text("name") ?? "")
@@ -51,7 +54,7 @@ extension SchedulerProfile {
                 notes.unusedSettings.append(arguments.path("filterTimeout"))
             }
             try configureDevices(arguments)
-        default: throw plugin.problem("name", "the plugin \"\(name)\" has no settings here")
+        default: notes.warnings.append((plugin.path, "no plugin \"\(name)\" takes arguments, so these have no effect"))
         }
     }
 

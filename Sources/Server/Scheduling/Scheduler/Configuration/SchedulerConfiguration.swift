@@ -11,6 +11,8 @@ public struct SchedulerConfiguration: Sendable {
     public private(set) var profiles = [SchedulerProfile.defaultName: SchedulerProfile()]
     /// Settings of the file that make no difference here.
     public private(set) var unusedSettings: [String] = []
+    /// Entries that have no effect in Kubernetes either, by their fields.
+    public private(set) var warnings: [(field: String, text: String)] = []
     /// The strategy that is used in place of the SchedulingPolicy's. The file has no such setting.
     public var strategy: String?
     /// For a scheduler that runs on its own.
@@ -57,6 +59,7 @@ public struct SchedulerConfiguration: Sendable {
             var notes = ProfileNotes()
             self.profiles[name] = try SchedulerProfile(profile, &notes)
             unusedSettings += notes.unusedSettings
+            warnings += notes.warnings
             if !notes.ignoredResources.isEmpty { rules.ignored[name] = notes.ignoredResources }
         }
     }
@@ -87,11 +90,12 @@ public struct SchedulerConfiguration: Sendable {
 /// What the configuration of a profile has beyond the ``SchedulerProfile``.
 struct ProfileNotes {
     var unusedSettings: [String] = []
+    var warnings: [(field: String, text: String)] = []
     var ignoredResources: Set<String> = []
 }
 
 extension SchedulerProfile {
-    /// The extension points at which a plugin does not run on its own here. They may be present, but empty.
+    /// The extension points at which a plugin does not run on its own here. They may change no plugin.
     private static let fixedPoints = [
         "preEnqueue", "queueSort", "preFilter", "reserve", "permit", "preBind", "bind", "postBind",
         "placementGenerate", "placementScore",
@@ -101,7 +105,7 @@ extension SchedulerProfile {
     fileprivate init(_ profile: ConfigurationMap, _ notes: inout ProfileNotes) throws(ConfigurationError) {
         self.init()
         if let points = try profile.map("plugins", fields: Self.selectablePoints + Self.fixedPoints) {
-            for point in Self.fixedPoints { _ = try points.map(point, fields: []) }
+            for point in Self.selectablePoints + Self.fixedPoints { try Self.check(point, of: points, &notes) }
             try selectPlugins(points)
             try selectPostFilters(points)
             try checkPreScores(points)
@@ -130,7 +134,27 @@ extension SchedulerProfile {
     /// The filters that a profile may leave out.
     private static let filters = Dictionary(
         uniqueKeysWithValues: FilterPlugin.allCases.filter { $0 != .volumeBinding }.map { ($0.name, $0) })
-    private static let weightMax: Int64 = 100
+    /// With it, the scores of all plugins add up within 32 bits.
+    private static let weightMax: Int64 = 1_000_000
+
+    /// Notes disabled plugins that do not exist, and rejects other entries at a fixed extension point.
+    private static func check(
+        _ point: String, of points: ConfigurationMap, _ notes: inout ProfileNotes
+    ) throws(ConfigurationError) {
+        guard let plugins = try points.map(point, fields: ["enabled", "disabled"]) else { return }
+        let isFixed: Bool = fixedPoints.contains(point)
+        if isFixed, try !plugins.maps("enabled", fields: ["name", "weight"]).isEmpty {
+            throw plugins.problem("enabled", "is not supported")
+        }
+        for plugin in try plugins.maps("disabled", fields: ["name", "weight"]) {
+            let name: String = try plugin.text("name") ?? ""
+            if name != "*", !exists(name) {
+                notes.warnings.append((plugin.path, "there is no plugin \"\(name)\", so this entry disables nothing"))
+            } else if isFixed {
+                throw plugins.problem("disabled", "is not supported")
+            }
+        }
+    }
 
     private mutating func setWeight(of plugin: String, _ weight: Int32) {
         switch plugin {
@@ -157,7 +181,7 @@ extension SchedulerProfile {
                 weightsOfEnabled[name] = try plugin.number("weight", in: 0...Self.weightMax) ?? 0
             }
             for plugin in try plugins.maps("disabled", fields: ["name", "weight"]) {
-                let name = try Self.name(plugin, isAnyAllowed: true)
+                let name = try plugin.text("name") ?? ""
                 let all = Self.scores.union(Self.filters.keys).union(Self.others)
                 let names = name == "*" ? all : [name]
                 for name in names.sorted() where weightsOfEnabled[name] == nil {
@@ -208,7 +232,7 @@ extension SchedulerProfile {
         guard let plugins = try points.map(point, fields: ["enabled", "disabled"]) else { return [:] }
         var states: [String: Bool] = [:]
         for plugin in try plugins.maps("disabled", fields: ["name", "weight"]) {
-            let name = try Self.name(plugin, isAnyAllowed: true)
+            let name = try plugin.text("name") ?? ""
             for disabled in name == "*" ? names : [name] { states[disabled] = false }
         }
         for plugin in try plugins.maps("enabled", fields: ["name", "weight"]) {
@@ -221,12 +245,13 @@ extension SchedulerProfile {
         return states
     }
 
-    private static func name(
-        _ plugin: ConfigurationMap, isAnyAllowed: Bool = false
-    ) throws(ConfigurationError) -> String {
+    private static func exists(_ name: String) -> Bool {
+        scores.contains(name) || filters[name] != nil || others.contains(name) || name == preemption
+    }
+
+    private static func name(_ plugin: ConfigurationMap) throws(ConfigurationError) -> String {
         let name = try plugin.text("name") ?? ""
-        let isKnown = scores.contains(name) || filters[name] != nil || others.contains(name) || name == preemption
-        guard isKnown || isAnyAllowed && name == "*" else {
+        guard exists(name) else {
             throw plugin.problem("name", "there is no plugin \"\(name)\"")
         }
         return name

@@ -95,7 +95,10 @@ extension AdmissionRequest {
         guard left > .zero else { throw .notAsked(.requestTimeout) }
         let post = WebhookPost(
             registry: registry, place: webhook.place, authoritiesPEM: webhook.authoritiesPEM,
-            timeout: min(.seconds(webhook.timeoutSeconds), left))
+            timeout: min(.seconds(webhook.timeoutSeconds), left),
+            kubeconfig: isMutating
+                ? registry.admission.settings.mutatingWebhookKubeconfig
+                : registry.admission.settings.validatingWebhookKubeconfig)
         let route: WebhookPost.Route
         do throws(WebhookFailure) { route = try post.route() } catch { throw .failed(toCall: error) }
         guard case .endpoint(let endpoint, let url) = route else {

@@ -33,6 +33,8 @@ public struct WebhookEndpoint: Hashable, Sendable {
     public var authority: String
     /// Path and query.
     public var target: String
+    /// The path of the kubeconfig that may have credentials for ``authority``.
+    public var kubeconfig: String?
 
     public init(server: Server, authority: String, target: String) {
         self.server = server

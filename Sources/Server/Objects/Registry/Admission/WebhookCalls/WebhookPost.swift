@@ -18,6 +18,8 @@ struct WebhookPost {
     let authoritiesPEM: [UInt8]
     /// For all attempts together.
     let timeout: Duration
+    /// As in ``WebhookEndpoint``. Conversion webhooks get no credentials.
+    var kubeconfig: String?
 
     /// The timeout in seconds, for the webhook.
     private var query: String {
@@ -61,9 +63,9 @@ struct WebhookPost {
         var server = WebhookEndpoint.Server(
             host: host, port: port, name: name, authoritiesPEM: authoritiesPEM)
         server.allowsProxy = allowsProxy
-        return .endpoint(
-            WebhookEndpoint(server: server, authority: authority, target: target),
-            url: "https://\(authority)\(target)")
+        var endpoint = WebhookEndpoint(server: server, authority: authority, target: target)
+        endpoint.kubeconfig = kubeconfig
+        return .endpoint(endpoint, url: "https://\(authority)\(target)")
     }
 
     /// Sends the request again if the webhook asks for it and there is time left.

@@ -9,7 +9,8 @@ extension EncryptionConfiguration {
     /// that are not supported. No error has a secret in it.
     public init(_ file: Value) throws(ConfigurationError) {
         let file = try ConfigurationMap(
-            file: file, kind: "EncryptionConfiguration", versions: ["v1"], fields: ["resources"])
+            file: file.renamed(to: "EncryptionConfiguration", ifKind: "EncryptionConfig", of: ["v1"]),
+            kind: "EncryptionConfiguration", versions: ["v1"], fields: ["resources"])
         let entries = try file.maps("resources", fields: ["resources", "providers"])
         var errors: [FieldError] = []
         if entries.isEmpty { errors.append(.atLeastOne("resources", "resources")) }
@@ -47,6 +48,16 @@ extension EncryptionConfiguration {
                 return ("resources[\(number)].resources[\(index)]", name)
             }
         }
+    }
+
+    /// The names that different aescbc keys of one resource share. Nothing else tells which of them has encrypted a value.
+    public var ambiguousKeyNames: [String] {
+        var found: Set<String> = []
+        for list in ciphers.values {
+            let names: [String] = Set(list).compactMap { $0?.unauthenticatedKeyName }
+            found.formUnion(names.filter { name in names.count { $0 == name } > 1 })
+        }
+        return found.sorted()
     }
 
     private static func canMatch(_ pattern: Pattern) -> Bool {
@@ -136,19 +147,14 @@ extension EncryptionConfiguration {
             return []
         }
         var ciphers: Ciphers = []
-        var names: Set<String> = []
         for key in keys {
             let (name, secret) = (try key.text("name") ?? "", try key.text("secret") ?? "")
             if name.isEmpty { errors.append(.mandatory(key.path("name"), "name")) }
-            if kind == .aescbc, !names.insert(name).inserted {
-                // Nothing else tells whether a value was encrypted with a key.
-                errors.append(FieldError(.duplicate, field: key.path("name"), value: name))
-            }
             guard !secret.isEmpty else {
                 errors.append(.mandatory(key.path("secret"), "secret"))
                 continue
             }
-            guard let bytes = Base64.decode(secret) else {
+            guard case .success(let bytes) = Base64.decode(utf8: secret.utf8) else {
                 errors.append(.secret(key.path("secret"), "secrets must be base64 encoded"))
                 continue
             }

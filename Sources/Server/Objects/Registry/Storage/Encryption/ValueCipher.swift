@@ -22,6 +22,8 @@ struct ValueCipher: Sendable, Hashable {
     let prefix: [UInt8]
     /// Provider, name and a short digest of the key, which may be published.
     let fingerprint: String
+    /// Set if decrypting with the wrong key can seem to succeed.
+    let unauthenticatedKeyName: String?
 
     /// Returns nil for a key of another size than the provider has.
     init?(_ provider: Provider, name: String, key bytes: [UInt8]) {
@@ -33,6 +35,7 @@ struct ValueCipher: Sendable, Hashable {
             }
         guard let key else { return nil }
         self.key = key
+        unauthenticatedKeyName = provider == .aescbc ? name : nil
         let digest = SHA256.hexDigest(SHA256.authenticationCode(Array("martlet key fingerprint".utf8), key: bytes))
         fingerprint = "\(provider.rawValue):\(name):\(digest.prefix(8))"
         prefix = EncryptedValue.prefix + Array("\(provider.rawValue):v1:\(name):".utf8)
@@ -40,6 +43,7 @@ struct ValueCipher: Sendable, Hashable {
 
     init(_ service: KeyServiceSettings) {
         key = .service(service)
+        unauthenticatedKeyName = nil
         fingerprint = "kms:\(service.name)"
         prefix = EncryptedValue.prefix + Array("kms:v2:\(service.name):".utf8)
     }
