@@ -53,7 +53,7 @@ def findings(*flags):
     done = martlet("migrate", "check", "--json", *flags)
     found = {(row["effect"], row["subject"]) for row in json.loads(done.stdout)}
     assert done.returncode == any(effect in ("fails", "restarts") for effect, _ in found), done.stderr
-    return found, done.stdout
+    return {one for one in found if one[0] != "not checked"}, done.stdout
 
 
 @pytest.fixture
@@ -154,6 +154,28 @@ networking: {{podSubnet: "10.244.0.0/16,fd00:10:244::/56", serviceSubnet: "10.96
     assert serve(tmp_path / "a", etcd, *API_ONLY).stop() == 0
     found, text = findings("--manifests", manifests, "--etcd", etcd.urls)
     assert {effect for effect, _ in found} == {"no effect"}, text
+    assert all(f"{tmp_path}/{name}.conf (context" in text for name in ("admin", "kubelet", "scheduler")), text
+
+    # The CA is renewed with its key and another key identifier. One certificate has a weak signature.
+    def openssl(words):
+        subprocess.run(["openssl", *words.split()], cwd=tmp_path, check=True, capture_output=True)
+
+    (tmp_path / "extensions").write_text("subjectKeyIdentifier=" + "01" * 20)
+    openssl("x509 -in pki/ca.crt -signkey pki/ca.key -extfile extensions -out renewed.crt")
+    (tmp_path / "renewed.crt").replace(tmp_path / "pki/ca.crt")
+    openssl("req -new -key pki/sa.key -subj /CN=jane -out jane.csr")
+    openssl("x509 -req -sha1 -in jane.csr -CA pki/ca.crt -CAkey pki/ca.key -out jane.crt")
+    config = yaml.safe_load((tmp_path / "admin.conf").read_text())
+    config["users"][0]["user"] = {"client-certificate": "jane.crt", "client-key": "pki/sa.key"}
+    (tmp_path / "jane.conf").write_text(json.dumps(config))
+    (manifests / f"{SCHEDULER}.yaml").unlink()
+    found, text = findings("--manifests", manifests, "--etcd", etcd.urls)
+    assert {one for one in found if one[0] != "no effect"} == {("fails", f"{tmp_path}/jane.conf")}, text
+    assert "ecdsa-with-SHA1" in text
+    unchecked = {row["subject"] for row in json.loads(text) if row["effect"] == "not checked"}
+    assert unchecked >= {SCHEDULER, "client certificates", "other servers"}
+    summary = martlet("migrate", "check", "--etcd", etcd.urls).stdout
+    assert "flags, files and certificates" in summary and summary.endswith("can still fail.\n")
 
 
 # MARK: martlet migrate check

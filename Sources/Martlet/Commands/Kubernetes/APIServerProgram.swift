@@ -44,9 +44,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
         var writes: WriteLog?
         defer { directory?.removeIfTemporary() }
         do {
-            guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not supported") }
-            guard let servers = flags.etcdServers else { throw SettingError("--etcd-servers", "is needed") }
-            let location = try await StoreLocation(at: servers)
+            let location = try await StoreLocation(at: checkedEtcdServers())
             let host = bindAddress ?? (location == nil ? "0.0.0.0" : "127.0.0.1")
             serve.listen = "\(host.contains(":") ? "[\(host)]" : host):\(securePort)"
             serve.flags = flags
@@ -85,6 +83,13 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             settings.writes = writes
         }
         if let faults { try await EnvtestFaults.finish(faults) }
+    }
+
+    /// Checks what this program requires beyond the settings of `martlet serve`.
+    func checkedEtcdServers() throws(SettingError) -> String {
+        guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not supported") }
+        guard let servers = flags.etcdServers else { throw SettingError("--etcd-servers", "is needed") }
+        return servers
     }
 
     /// The flag takes precedence over the variable.

@@ -114,7 +114,8 @@ final class Component: Sendable {
             openPaths: flags.authorizationAlwaysAllowPaths.split(separator: ",").map(String.init), families: families)
         if name == "kube-scheduler" { endpoints.podReader = client }
         let server = try HTTPServer(
-            ServerConfiguration(host: flags.bindAddress, port: port, tls: try identity(), threadCount: 1),
+            ServerConfiguration(
+                host: flags.bindAddress, port: port, tls: try Self.identity(name, flags), threadCount: 1),
             handler: endpoints)
         do throws(ListenError) { _ = try await server.start() } catch {
             throw SettingError("--secure-port", address: "\(flags.bindAddress):\(port)", error)
@@ -131,26 +132,29 @@ final class Component: Sendable {
         }
     }
 
-    private func identity() throws -> TLSConfiguration {
+    static func identity(_ name: String, _ flags: ComponentFlags) throws -> TLSConfiguration {
         let authorities: [UInt8] =
             try flags.clientCaFile.map { path in
                 try SettingFile.read(path, "--client-ca-file") { (pem) throws(PKIError) in
                     _ = try Certificate.all(pem: pem)
                 }
             } ?? []
-        let (certificate, key): ([UInt8], [UInt8]) = try servingPair()
+        let (certificate, key): ([UInt8], [UInt8]) = try servingPair(name, flags)
         return TLSConfiguration(
             certificateChainPEM: certificate, privateKeyPEM: key, clientCAsPEM: authorities,
             policy: try flags.tls.policy())
     }
 
     /// Without the flags, a certificate that nobody checks, as Kubernetes' programs make it.
-    private func servingPair() throws -> (certificate: [UInt8], key: [UInt8]) {
+    private static func servingPair(_ name: String, _ flags: ComponentFlags) throws -> (
+        certificate: [UInt8], key: [UInt8]
+    ) {
         if let pair = try SettingFile.readPair(
             ifSet: (flags.tlsCertFile, "--tls-cert-file"), (flags.tlsPrivateKeyFile, "--tls-private-key-file"))
         {
             return pair
         }
+        let time = SystemTime()
         let key = try PrivateKey.makeP256()
         let authority = try CertificateAuthority.makeSelfSigned(
             commonName: "\(name)-ca", nowSeconds: time.now.seconds, validSeconds: Self.yearSeconds)

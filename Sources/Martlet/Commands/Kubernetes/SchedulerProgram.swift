@@ -26,15 +26,25 @@ struct SchedulerProgram: AsyncParsableCommand {
         help: "Scheduling strategy, such as bin-packing. Default: the SchedulingPolicy's strategy, or else spread.")
     var strategy: String?
 
+    func schedulerConfiguration() throws -> SchedulerConfiguration {
+        var read = try config.map { try ConfigFile(path: $0).scheduler() } ?? SchedulerConfiguration()
+        read.strategy = strategy
+        return read
+    }
+
+    /// The command line takes precedence.
+    func flags(with configuration: SchedulerConfiguration) -> ComponentFlags {
+        var flags: ComponentFlags = component
+        flags.kubeconfig = flags.kubeconfig ?? configuration.kubeconfig
+        flags.leaderElect = flags.leaderElect ?? configuration.electsLeader
+        return flags
+    }
+
     mutating func run() async throws {
         do {
-            var read = try config.map { try ConfigFile(path: $0).scheduler() } ?? SchedulerConfiguration()
-            read.strategy = strategy
-            let configuration = read
-            var flags = component
-            flags.kubeconfig = flags.kubeconfig ?? configuration.kubeconfig
-            flags.leaderElect = flags.leaderElect ?? configuration.electsLeader
-            let component = try Component(Self.name, flags, port: securePort, lease: configuration.lease)
+            let configuration: SchedulerConfiguration = try schedulerConfiguration()
+            let component = try Component(
+                Self.name, flags(with: configuration), port: securePort, lease: configuration.lease)
             let metrics = SchedulerMetrics()
             let plugins = pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
             if let strategy, strategy != "spread", !Files.exists("\(plugins)/libmartlet-\(strategy).so") {

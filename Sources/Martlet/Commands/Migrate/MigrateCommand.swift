@@ -13,13 +13,14 @@ struct MigrateCommand: ParsableCommand {
 
     struct Check: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List what would fail, restart or be left behind. Changes nothing.",
+            abstract: "List what would fail, restart or be left behind, and what is not checked. Changes nothing.",
             discussion: """
                 On a control plane node of a kubeadm cluster, as a user who can read its certificates:
 
                     martlet migrate check --manifests /etc/kubernetes/manifests
 
-                This reads the etcd in kube-apiserver's manifest. On other machines, specify etcd or a snapshot:
+                This reads the manifests' files and etcd, and verifies the certificates in the kubeconfigs beside \
+                that directory, in ~/.kube/config and in KUBECONFIG. On other machines, specify etcd or a snapshot:
 
                     martlet migrate check --etcd-snapshot backup.db \\
                         --encryption-provider-config keys.yaml
@@ -35,19 +36,37 @@ struct MigrateCommand: ParsableCommand {
         var encryptionProviderConfig: String?
         @Flag(help: "Print JSON.") var json: Bool = false
 
+        private static let neverChecked: [Finding] = [
+            Finding(
+                .isNotChecked, "other servers",
+                "the certificates and responses of webhooks, extension API servers, kubelets, proxies and OIDC issuers"),
+            Finding(.isNotChecked, "the pods' environment", "their ports, variables, file permissions and log files"),
+            Finding(.isNotChecked, "other control plane nodes", "run this command on each"),
+        ]
+
         func run() async throws {
             guard manifests != nil || etcd != nil || etcdSnapshot != nil else {
                 throw SettingError("--manifests", "--etcd or --etcd-snapshot says what to check: set at least one")
             }
             guard etcd == nil || etcdSnapshot == nil else { throw SettingError("--etcd", "excludes --etcd-snapshot") }
             let read: ManifestCheck? = try manifests.map(ManifestCheck.init)
-            var findings: [Finding] = read?.findings ?? []
+            var findings: [Finding] =
+                read?.findings ?? [
+                    Finding(.isNotChecked, "flags, files and certificates", "set --manifests on a control plane node")
+                ]
+            findings += Self.neverChecked
             findings += try await checkObjects(of: read?.server)
+            if read?.server != nil, etcd != nil || etcdSnapshot != nil || encryptionProviderConfig != nil {
+                findings.append(
+                    Finding(
+                        .isNotChecked, "the manifest's access to etcd", "this command's flags replace its etcd or keys")
+                )
+            }
             findings.sort { ($0.effect, $0.subject) < ($1.effect, $1.subject) }
             let rows: [[String]] = findings.map { [$0.effect.text, $0.subject, $0.reason] }
-            if json || !rows.isEmpty { Listing.print(["effect", "subject", "reason"], rows, asJSON: json) }
+            Listing.print(["effect", "subject", "reason"], rows, asJSON: json)
             guard findings.allSatisfy({ $0.effect > .restarts }) else { throw ExitCode.failure }
-            if !json { print("Nothing would fail or restart.") }
+            if !json { print("The checks found no failure or restart. What is not checked can still fail.") }
         }
 
         /// - Parameter server: The flags in the manifest of kube-apiserver.
@@ -105,7 +124,7 @@ struct MigrateCommand: ParsableCommand {
 /// One result of `martlet migrate check`.
 struct Finding {
     enum Effect: Comparable {
-        case fails, restarts, isLeftBehind, hasNoEffect
+        case fails, restarts, isLeftBehind, hasNoEffect, isNotChecked
 
         var text: String {
             switch self {
@@ -113,6 +132,7 @@ struct Finding {
             case .restarts: "restarts"
             case .isLeftBehind: "left behind"
             case .hasNoEffect: "no effect"
+            case .isNotChecked: "not checked"
             }
         }
     }

@@ -1,0 +1,83 @@
+import FoundationEssentials
+import KubeClient
+import PKI
+import Posix
+import Transport
+
+/// Verifies the certificates in this machine's kubeconfigs, as Martlet's API server and components would.
+struct CertificateCheck {
+    private static let kubeconfigSuffixes: [String] = [".conf", "kubeconfig"]
+    private static let kubeletKubeconfig: String = "/var/lib/kubelet/kubeconfig"
+
+    private(set) var findings: [Finding] = []
+    private let server: TLSConfiguration
+    private let nowSeconds: Int64 = Int64(Date().timeIntervalSince1970)
+    private var verified: [String] = []
+
+    /// - Parameters:
+    ///   - components: The kubeconfigs of the controller manager and the scheduler.
+    ///   - manifests: Installers keep their other kubeconfigs beside this directory.
+    init(server: TLSConfiguration, components: [String], manifests: String) {
+        self.server = server
+        var seen: Set<String> = []
+        let paths: [String] = components + otherKubeconfigs(in: Files.directory(of: Files.resolved(manifests)))
+        for path in paths where seen.insert(Files.resolved(path)).inserted {
+            do { try check(path, isOfComponent: components.contains(path)) } catch {
+                findings.append(Finding(.isNotChecked, path, "cannot be read as a kubeconfig: \(error)"))
+            }
+        }
+        let scope: String =
+            verified.isEmpty ? "none was verified" : "all but those in \(verified.joined(separator: ", "))"
+        findings.append(Finding(.isNotChecked, "client certificates", "\(scope): list more files in KUBECONFIG"))
+    }
+
+    private mutating func otherKubeconfigs(in directory: String) -> [String] {
+        let environment: [String: String] = ProcessInfo.processInfo.environment
+        var usual: [String] = [Self.kubeletKubeconfig]
+        if let home = environment["HOME"] { usual.append("\(home)/.kube/config") }
+        do throws(FileError) {
+            let names: [String] = try Files.names(in: directory).sorted()
+            usual += names.filter { Self.kubeconfigSuffixes.contains(where: $0.hasSuffix) }.map { "\(directory)/\($0)" }
+        } catch { findings.append(Finding(.isNotChecked, directory, "cannot be searched for kubeconfigs: \(error)")) }
+        return usual.filter(Files.isFile) + (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
+    }
+
+    private mutating func check(_ path: String, isOfComponent: Bool) throws {
+        let config = try Kubeconfig(path: path)
+        guard let tls = config.tls else { return }
+        let presented: [Certificate] = try Certificate.all(pem: tls.certificateChainPEM)
+        let serverProblem: ChainProblem? = try problemOfServer(for: tls, host: config.host)
+        if isOfComponent, tls.verifiesServer, let serverProblem {
+            // A client without a certificate may reach the server through a proxy that ends TLS.
+            let isCertain: Bool = !presented.isEmpty && !tls.serverCAsPEM.isEmpty
+            findings.append(
+                Finding(isCertain ? .fails : .isNotChecked, path, "its CA does not verify the server: \(serverProblem)")
+            )
+        }
+        guard !presented.isEmpty else { return }
+        let clients = CertificatePool(try Certificate.all(pem: server.clientCAsPEM))
+        do throws(ChainProblem) {
+            try clients.verify(presented, for: .client, nowSeconds: nowSeconds)
+            verified.append("\(path) (context \(config.context))")
+        } catch {
+            if !isOfComponent, error == .unknownAuthority, serverProblem == .unknownAuthority {
+                findings.append(Finding(.isNotChecked, path, "shares no CA with this server, and may be another's"))
+            } else {
+                findings.append(Finding(.fails, path, "the server would reject its client certificate: \(error)"))
+            }
+        }
+    }
+
+    /// Returns nil if a client's CAs verify one of the server's certificates for the name that it uses.
+    private func problemOfServer(for client: ClientTLSConfiguration, host: String) throws -> ChainProblem? {
+        let pool = CertificatePool(Certificate.readable(inBundle: client.serverCAsPEM))
+        var problem: ChainProblem = .unknownAuthority
+        for chain in try server.chainsPEM.map(Certificate.all) {
+            do throws(ChainProblem) {
+                try pool.verify(chain, for: .server(name: client.serverName ?? host), nowSeconds: nowSeconds)
+                return nil
+            } catch { if problem == .unknownAuthority { problem = error } }
+        }
+        return problem
+    }
+}
