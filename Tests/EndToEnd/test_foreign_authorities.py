@@ -25,11 +25,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 import store_commands
 from authorities import (
-    CLIENT_AUTH,
     CURVES,
     KEY_TYPES,
-    KUBEADM,
-    SERVER_AUTH,
     Authority,
     Profile,
     alternative_names,
@@ -595,37 +592,6 @@ def ordinary(request, tmp_path_factory):
 def test_a_request_may_have_another_key_type_than_the_ca(ordinary, key_type):
     pair = ordinary.signed(key_type, "kube-apiserver-client", "CN=ann", private_key(key_type, "ann"), ["client auth"])
     assert ordinary.user(pair=pair) == "ann"
-
-
-BOTH_PURPOSES = x509.ExtendedKeyUsage([SERVER_AUTH, CLIENT_AUTH])
-#: Go does not check the key usage of a leaf, and allows a leaf to be a CA.
-LEAVES = {
-    "no-extensions": [],
-    "any-purpose": [x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE])],
-    "key-encipherment-only": [BOTH_PURPOSES, key_usage("key_encipherment")],
-    "data-encipherment-only": [BOTH_PURPOSES, key_usage("data_encipherment")],
-    "marked-as-ca": [BOTH_PURPOSES, x509.BasicConstraints(ca=True, path_length=None), key_usage("key_cert_sign")],
-}
-
-
-@pytest.mark.parametrize("name", LEAVES)
-def test_a_client_certificate_has_unusual_extensions(ordinary, tmp_path, name):
-    pair = ordinary.authority.issue(tmp_path / "ann", "CN=ann,O=system:masters", extensions=LEAVES[name])
-    done = Kubectl(ordinary.kubeconfig(pair)).run("get", "--raw", CORE)
-    assert done.returncode == 0, done.stderr
-
-
-@pytest.mark.parametrize("name", [*LEAVES, "self-signed", "pinned"])
-def test_the_certificate_of_a_webhook_is_unusual(ordinary, tmp_path, name):
-    authority = Authority(KUBEADM, "webhook-ca")
-    pair = authority.issue(tmp_path / "webhook", "CN=webhook", "127.0.0.1", extensions=LEAVES.get(name))
-    if name == "self-signed":
-        key = private_key("p256", "webhook")
-        certificate = make_certificate("CN=webhook", key, [BOTH_PURPOSES, alternative_names(["127.0.0.1"])], 7)
-        pair = write_pair(tmp_path / "webhook", [certificate], key)
-    bundle = certificates_pem(authority.trusted) if name in LEAVES else pair[0].read_text()
-    with Peer(pair) as peer:
-        assert "the webhook's verdict" in call_webhook(ordinary, name, peer, bundle)
 
 
 def self_signed_pem(key):

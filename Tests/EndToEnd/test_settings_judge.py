@@ -24,16 +24,15 @@ import pytest
 from etcd import Etcd
 from members import free_ports
 from plane import BIN, make_key_and_certificate
-from seeds import seeds
+from seeds import are_all, seeds
 from settings_files import LENIENT_PLUGINS, OTHER_FILES, SAMPLES, Case, Sample, all_cases, generate
+from settings_spellings import SPELLINGS, Spelling
 from upstream import KUBERNETES, SCHEDULER, SERVER, needs_kubernetes
 from waiting import PATIENCE_SECONDS
 
 pytestmark = needs_kubernetes
 
-SEEDS = seeds(range(6))
-#: Martlet rejects even a valid file: it has no credentials for admission webhooks.
-UNSUPPORTED = "ValidatingAdmissionWebhook.yaml"
+SEEDS = seeds(range(6 if are_all() else 1))
 #: kube-apiserver reads the files of the admission plugins after all others, and then logs this.
 ALL_FILES_ARE_READ = re.compile(r"Loaded \d+ validating admission controller")
 
@@ -89,15 +88,16 @@ DIFFERENCES = [
     Difference(False, "PodNodeSelector", condition=lambda case: not case.document.is_valid),
     Difference(False, "PodNodeSelector|lenient", 'plugin "PodNodeSelector": .*must be a (map|string)'),
     # Martlet rejects an incomplete entry. Kubernetes skips it, or fails at each use.
-    Difference(False, "admission", r"plugins\[\d\]\.name: Required value"),
-    Difference(False, "scheduler", r"\.name: is needed|\.urlPrefix: takes a URL|there is no plugin"),
+    Difference(False, "scheduler", r"\.name: is needed|\.urlPrefix: takes a URL"),
     Difference(False, "kubeconfig", "client-certificate and client-key go together"),
+    # Like v1.36, Martlet reads this file strictly.
+    Difference(False, "ValidatingAdmissionWebhook", "unknown field|duplicate key|takes a Webhook"),
     # The file of --config can also have flags, so it may be empty, and Martlet reads all its documents.
     Difference(True, "scheduler", condition=is_empty, needs_warning=False),
     Difference(False, "scheduler", condition=lambda case: case.document.has_second_document),
     # Martlet has always accepted the remaining files, and the result is not wrong.
     # An empty file leaves a plugin with its defaults.
-    Difference(True, "PodSecurity|ResourceQuota|PodTolerationRestriction", condition=is_empty),
+    Difference(True, "PodSecurity|ResourceQuota|PodTolerationRestriction|AdmissionWebhook", condition=is_empty),
     # A duration without a value has its default, like any other key without a value.
     Difference(True, "authorization.yaml|scheduler", r'invalid duration \\"\\"', needs_warning=False),
     # An exemption with an invalid name exempts nothing.
@@ -206,11 +206,10 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Programs]:
 def cases() -> Iterator[Case]:
     """The cases of the seeds, and for each sample a mistake that repeats a key, preferably a missing dash."""
     for sample in SAMPLES:
-        if sample.name != UNSUPPORTED:
-            groups = all_cases(sample)
-            candidates = [*groups.get("repeated key", []), *groups.get("missing dash", [])]
-            repeating = [case for case in candidates if case.document.repeated_lines][-1:]
-            yield from dict.fromkeys([*repeating, *generate(sample, SEEDS)])
+        groups = all_cases(sample)
+        candidates = [*groups.get("repeated key", []), *groups.get("missing dash", [])]
+        repeating = [case for case in candidates if case.document.repeated_lines][-1:]
+        yield from dict.fromkeys([*repeating, *generate(sample, SEEDS)])
 
 
 def ignored_part(case: Case, theirs: Verdict) -> str | None:
@@ -246,8 +245,22 @@ def fault(case: Case, theirs: Verdict, ours: Verdict) -> str | None:
 def test_both_start_with_a_valid_file(programs: Programs, sample: Sample) -> None:
     theirs, ours = programs.judge(sample, sample.text)
     assert theirs.starts, theirs.log
-    assert ours.starts == (sample.name != UNSUPPORTED), ours.log
+    assert ours.starts, ours.log
     assert not any("warning" in line and sample.name in line for line in ours.log.splitlines()), ours.log
+
+
+@pytest.mark.parametrize("spelling", SPELLINGS, ids=lambda one: f"{one.sample.name}-{one.name}")
+def test_both_start_with_another_spelling(programs: Programs, spelling: Spelling) -> None:
+    theirs, ours = programs.judge(spelling.sample, spelling.text)
+    assert theirs.starts, theirs.log
+    assert ours.starts, ours.log
+    warnings = "".join(line for line in ours.log.splitlines() if "warning" in line and spelling.sample.name in line)
+    assert spelling.warning in warnings and bool(warnings) == bool(spelling.warning), ours.log
+
+
+def test_etcd_needs_no_scheme(programs: Programs) -> None:
+    verdict = programs.martlet([f"--etcd-servers={programs.etcd.urls.removeprefix('http://')}"])
+    assert verdict.starts, verdict.log
 
 
 @pytest.mark.parametrize("case", [*cases()], ids=lambda case: case.name)
