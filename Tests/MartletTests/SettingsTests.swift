@@ -484,7 +484,10 @@ struct ConfigFileTests {
                 case .integer: ["3", "4294967296"]
                 }
             for value in values {
-                let expected = try? GoCommandLine.translated(["--\(name)=\(value)"], for: "serve")
+                let isQuantity: Bool = name == "node-cpu" || name == "node-memory"
+                let integers: [String: String] = isQuantity ? ["1e3": "1000", "0x1F": "31"] : [:]
+                let text: String = integers[value] ?? value
+                let expected = try? GoCommandLine.translated(["--\(name)=\(text)"], for: "serve")
                 #expect((try? words("\(name): \(value)")) == expected, "\(name): \(value)")
             }
             guard (try? words("\(name): \(values[0])")) != nil else { continue }
