@@ -145,7 +145,7 @@ class Chain:
         self.identity = "".join(texts[draft] for draft in self.sent) + key_pem(self.leaf.key)
         malformed = {name.partition(":")[0] for name in variations if "malformed" in name}
         #: Otherwise kube-apiserver may not start with it.
-        self.can_be_client_ca = not any(draft.label.startswith(tuple(malformed)) for draft in self.trusted)
+        self.can_be_client_ca = not malformed or ("root" not in malformed and self.root in self.trusted)
 
 
 Variation = Callable[[Chain, Draft], object]
