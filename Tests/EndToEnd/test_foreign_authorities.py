@@ -45,6 +45,7 @@ from evidence import note_response
 from joining import STORE, address, server, wait_for_voters
 from kubectl import Kubectl
 from plane import API_ONLY, BIN, ELECTION_TIMEOUT, ControlPlane
+from seeds import are_all
 from upstream import CONTROLLERS, SERVER, MixedCluster
 from waiting import PATIENCE_SECONDS, eventually
 
@@ -59,6 +60,8 @@ PROFILES = [
     Profile("p521", "below-root", "pkcs8"),
     Profile("ed25519", "root", "pkcs8"),
 ]
+#: The components get every profile. `martlet serve` shares their verifier, and gets all with MARTLET_SEEDS=all.
+SERVED = PROFILES if are_all() else PROFILES[::2]
 P256 = Profile("p256", "root", "traditional")
 MAKERS = ["martlet", "kubernetes"] if os.environ.get("MARTLET_JUDGE_AUTHORITIES") else ["martlet"]
 #: Martlet's and Kubernetes' components get their files by flags. `martlet serve` finds them in its data directory.
@@ -226,7 +229,7 @@ def pytest_generate_tests(metafunc):
     """A test of `cluster` runs on all installations, or on those that `only` names."""
     if "cluster" in metafunc.fixturenames:
         chosen = getattr(metafunc.function, "installations", INSTALLATIONS)
-        cases = [(profile, installation) for installation in chosen for profile in PROFILES]
+        cases = [(profile, one) for one in chosen for profile in (SERVED if one == "serve" else PROFILES)]
         metafunc.parametrize("cluster", cases, indirect=True, ids=lambda case: f"{case[1]}-{case[0]}")
 
 
