@@ -1,6 +1,6 @@
 """Which bugs of public reports `martlet settle` and six seeds of `--faults` find.
 
-MARTLET_SEEDS=all runs all operators, and `-s` shows the seeds that find each. Otherwise it is a sample.
+MARTLET_SEEDS=1 runs all operators with the seeds 1 to 6, and `-s` shows which find each. Otherwise it is a sample.
 """
 
 import contextlib
@@ -12,12 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 import reported_bugs as bugs
 from faulty_plane import FaultyPlane
 from plane import BIN
-from seeds import are_all, seeds
+from seeds import seeds, selected
 from small_operators import AGENT, Client, Operator
 from waiting import PATIENCE_SECONDS, eventually
 
 SAMPLE = [bugs.MapOrder, bugs.EmptyUpdates, bugs.RejectedService, bugs.TwoWrites, bugs.DroppedTombstone]
-CHOSEN = bugs.KNOWN + bugs.OTHERS if are_all() else SAMPLE
+CHOSEN = bugs.KNOWN + bugs.OTHERS if selected() else SAMPLE
 RESTLESS = [kind for kind in CHOSEN if issubclass(kind, bugs.Restless)]
 FRAGILE = [kind for kind in CHOSEN if kind not in RESTLESS]
 SCHEMA = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
@@ -53,7 +53,7 @@ def failing(folder: pathlib.Path, seed: int | None) -> set[type[Operator]]:
     """Runs the tests of the fragile operators, beside those of the corrected ones, which must pass."""
     with cluster(folder, seed) as plane, contextlib.ExitStack() as stack:
         wrong = [stack.enter_context(kind(plane, is_correct=False)) for kind in FRAGILE]
-        corrected = [stack.enter_context(kind(plane, is_correct=True)) for kind in (CHOSEN if are_all() else FRAGILE)]
+        corrected = [stack.enter_context(kind(plane, is_correct=True)) for kind in (CHOSEN if selected() else FRAGILE)]
         for step in ("prepare", "act"):
             with ThreadPoolExecutor(8) as pool:
                 for task in [pool.submit(getattr(one, step)) for one in wrong + corrected]:
@@ -67,7 +67,7 @@ def failing(folder: pathlib.Path, seed: int | None) -> set[type[Operator]]:
 def test_six_seeds_find_the_bugs_and_accuse_no_corrected_operator(tmp_path: pathlib.Path) -> None:
     first = seeds([1])[0]
     runs = [None, *range(first, first + 6)]
-    with ThreadPoolExecutor(2 if are_all() else 7) as pool:
+    with ThreadPoolExecutor(2 if selected() else 7) as pool:
         results = dict(zip(runs, pool.map(lambda seed: failing(tmp_path, seed), runs), strict=True))
     for kind in FRAGILE:
         print(kind.__name__, [seed for seed in runs if kind in results[seed]])

@@ -24,7 +24,7 @@ import pytest
 from etcd import Etcd
 from members import free_ports
 from plane import BIN, make_key_and_certificate
-from seeds import are_all, seeds
+from seeds import seeds
 from settings_files import LENIENT_PLUGINS, OTHER_FILES, SAMPLES, Case, Sample, all_cases, generate
 from settings_spellings import SPELLINGS, Spelling
 from upstream import KUBERNETES, SCHEDULER, SERVER, needs_kubernetes
@@ -32,7 +32,7 @@ from waiting import PATIENCE_SECONDS
 
 pytestmark = needs_kubernetes
 
-SEEDS = seeds(range(6 if are_all() else 1))
+SEEDS = seeds(range(2))
 #: kube-apiserver reads the files of the admission plugins after all others, and then logs this.
 ALL_FILES_ARE_READ = re.compile(r"Loaded \d+ validating admission controller")
 
