@@ -36,21 +36,23 @@ public struct Certificate: Sendable {
 
     /// Returns the certificates in a bundle of servers' CAs. As in Go, damaged ones are skipped.
     package static func readable(inBundle pem: [UInt8]) -> [Certificate] {
-        guard let bio = unsafe memoryBIO(pem) else { return [] }
-        defer { unsafe BIO_free(bio) }
-        return unsafe readable(from: bio)
+        PEMBlock.certificates(inBundle: pem).compactMap { (der: [UInt8]) -> Certificate? in
+            // OpenSSL ignores bytes after a certificate.
+            guard (try? DERElement(parsing: der[...])) != nil else { return nil }
+            return try? Certificate(der: der)
+        }
     }
 
     /// - Parameter bio: A `BIO *` with a bundle.
     package static func readable(from bio: OpaquePointer) -> [Certificate] {
-        var found: [Certificate] = []
-        while unsafe BIO_ctrl(bio, BIO_CTRL_EOF, 0, nil) != 1 {
-            do throws(PKIError) {
-                guard let block = unsafe try PEMBlock.next(bio) else { break }
-                if block.label == "CERTIFICATE" { found.append(try Certificate(der: block.der)) }
-            } catch { continue }
+        var pem: [UInt8] = []
+        let chunkBytes: Int32 = 16_384
+        var chunk = [UInt8](repeating: 0, count: Int(chunkBytes))
+        while true {
+            let count: Int32 = unsafe BIO_read(bio, &chunk, chunkBytes)
+            guard count > 0 else { return readable(inBundle: pem) }
+            pem += chunk.prefix(Int(count))
         }
-        return found
     }
 
     /// - Parameter store: An `X509_STORE *`.

@@ -129,19 +129,15 @@ final class CertificateDraft {
         let name = unsafe X509_get_subject_name(issuer?.handle.raw ?? handle.raw)
         try Self.require(unsafe X509_set_issuer_name(handle.raw, name), "issuer")
         // Go has given CAs a key identifier only since 1.15.
-        if let issuer, unsafe X509_get0_subject_key_id(issuer.handle.raw) != nil {
-            try addAuthorityKeyIdentifier(issuer)
+        if let issuer, let identifier = unsafe X509_get0_subject_key_id(issuer.handle.raw) {
+            try unsafe addAuthorityKeyIdentifier(identifier)
         }
         try Self.require(unsafe X509_sign(handle.raw, key.handle.raw, key.kind.algorithm?.digest), "signature")
         return Certificate(handle: handle)
     }
 
-    private func addAuthorityKeyIdentifier(_ issuer: Certificate) throws(PKIError) {
-        var context = unsafe X509V3_CTX()
-        unsafe X509V3_set_ctx(&context, issuer.handle.raw, handle.raw, nil, nil, 0)
-        let part = unsafe X509V3_EXT_nconf_nid(nil, &context, NID_authority_key_identifier, "keyid")
-        guard let part = unsafe part else { throw .failed(popOpenSSLError()) }
-        defer { unsafe X509_EXTENSION_free(part) }
-        try Self.require(unsafe X509_add_ext(handle.raw, part, -1), "extension")
+    private func addAuthorityKeyIdentifier(_ identifier: UnsafePointer<ASN1_OCTET_STRING>) throws(PKIError) {
+        var value = unsafe AUTHORITY_KEYID(keyid: UnsafeMutablePointer(mutating: identifier), issuer: nil, serial: nil)
+        try Self.require(unsafe X509_add1_ext_i2d(handle.raw, NID_authority_key_identifier, &value, 0, 0), "extension")
     }
 }

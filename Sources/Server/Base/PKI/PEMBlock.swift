@@ -20,7 +20,36 @@ struct PEMBlock {
         return blocks
     }
 
-    static func next(_ bio: OpaquePointer) throws(PKIError) -> PEMBlock? {
+    /// Returns the contents of the certificate blocks that Go's encoding/pem finds, except those with headers.
+    static func certificates(inBundle pem: [UInt8]) -> [[UInt8]] {
+        var found: [[UInt8]] = []
+        var body: [UInt8]?
+        for var line in pem.split(separator: 0x0a) {
+            if line.last == 0x0d { line.removeLast() }
+            while line.last == 0x20 || line.last == 0x09 { line.removeLast() }
+            if line.elementsEqual("-----BEGIN CERTIFICATE-----".utf8) {
+                body = []
+            } else if line.elementsEqual("-----END CERTIFICATE-----".utf8) {
+                if let der = body.flatMap(decoded) { found.append(der) }
+                body = nil
+            } else {
+                body?.append(contentsOf: line.filter { !" \t\r".utf8.contains($0) })
+            }
+        }
+        return found
+    }
+
+    private static func decoded(base64 text: [UInt8]) -> [UInt8]? {
+        let padding: Int = text.suffix(2).count { $0 == UInt8(ascii: "=") }
+        guard let count = Int32(exactly: text.count), count.isMultiple(of: 4),
+            text.dropLast(padding).allSatisfy({ $0.isAlphanumeric(or: "+/") })
+        else { return nil }
+        var bytes = [UInt8](repeating: 0, count: text.count / 4 * 3)
+        guard unsafe EVP_DecodeBlock(&bytes, text, count) > 0 else { return nil }
+        return Array(bytes.dropLast(padding))
+    }
+
+    private static func next(_ bio: OpaquePointer) throws(PKIError) -> PEMBlock? {
         var name: UnsafeMutablePointer<CChar>?
         var header: UnsafeMutablePointer<CChar>?
         var bytes: UnsafeMutablePointer<UInt8>?

@@ -61,6 +61,7 @@ struct ClusterIdentity: Sendable {
         }
         (authorityPEM, authorityCertificate) = try files.certificate("ca.crt")
         authority = try files.authority(of: authorityCertificate)
+        if let authority { try warnIfUntrusted(authority, nowSeconds: nowSeconds) }
         guard authority == nil else { return }
         let path = files.path("server.crt")
         let flaw =
@@ -71,6 +72,21 @@ struct ClusterIdentity: Sendable {
             \(files.path("ca.key")) is missing: put it back. Until then no certificate can be made or \
             renewed\(flaw.map { ", and \(path) \($0.reason)" } ?? "")
             """)
+    }
+
+    /// Does not prevent the start, since clients that use OpenSSL may accept the CA.
+    private func warnIfUntrusted(_ authority: CertificateAuthority, nowSeconds: Int64) throws {
+        let trial: Certificate = try authority.issueMember(
+            name: "trial", key: servingKey.publicKey, nowSeconds: nowSeconds, validSeconds: Self.daySeconds)
+        do throws(ChainProblem) {
+            let pool = CertificatePool([authority.certificate])
+            try pool.verify([trial], for: .server(name: nil), nowSeconds: nowSeconds)
+            try pool.verify([trial], for: .client, nowSeconds: nowSeconds)
+        } catch {
+            // The certificate monitor reports expiry.
+            guard error != .expired else { return }
+            logger.warning("kubectl and Martlet reject certificates that \(files.path("ca.crt")) issues: \(error)")
+        }
     }
 
     /// Returns the same identity for a server with additional names.

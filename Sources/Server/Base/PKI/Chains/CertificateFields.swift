@@ -27,6 +27,7 @@ struct CertificateFields {
             unsafe X509_cmp_current_time(X509_get0_notAfter(certificate.handle.raw)) != 0
         else { throw .encoding }
         guard parts[0].contents.first ?? 0 < 0x80 else { throw CertificateDefect("has a negative serial number") }
+        try parts[1].children(atLeast: 1)[0].checkIdentifier()
         try Self.check(name: parts[2])
         try Self.check(name: parts[4])
         key = try SubjectKey(parts[5], of: certificate)
@@ -35,6 +36,7 @@ struct CertificateFields {
         var seen: Set<DERElement> = []
         for (index, entry) in try extensions.children(atLeast: 1)[0].children().enumerated() {
             let fields: [DERElement] = try entry.children(atLeast: 2)
+            try fields[0].checkIdentifier()
             guard seen.insert(fields[0]).inserted else { throw CertificateDefect("has an extension twice") }
             guard let raw = unsafe X509_get_ext(certificate.handle.raw, Int32(index)) else { throw .encoding }
             let isCritical: Bool = unsafe X509_EXTENSION_get_critical(raw) == 1
@@ -49,10 +51,15 @@ struct CertificateFields {
         _ kind: Int32, _ value: ArraySlice<UInt8>, isCritical: Bool
     ) throws(CertificateDefect) -> Bool {
         switch kind {
-        case NID_key_usage, NID_basic_constraints, NID_ext_key_usage: _ = try DERElement(parsing: value)
+        case NID_key_usage: _ = try DERElement(parsing: value)
+        case NID_basic_constraints:
+            for field in try Self.sequence(value) where field.tag == Tag.integer { try field.checkInteger() }
+        case NID_ext_key_usage: for usage in try Self.sequence(value) { try usage.checkIdentifier() }
         case NID_subject_key_identifier, NID_authority_key_identifier, NID_info_access:
             let element = try DERElement(parsing: value)
-            if kind == NID_info_access { _ = try Self.identifiers(in: element) }
+            if kind == NID_info_access {
+                for method in try Self.identifiers(in: element) { try method.checkIdentifier() }
+            }
             if isCritical { throw CertificateDefect("has a critical extension that must not be critical") }
         case NID_subject_alt_name:
             names = try DERElement(parsing: value).children().compactMap(GeneralName.init)
@@ -72,12 +79,29 @@ struct CertificateFields {
         case NID_certificate_policies:
             let policies: [DERElement] = try Self.identifiers(in: DERElement(parsing: value))
             guard Set(policies).count == policies.count else { throw CertificateDefect("has a policy twice") }
-        case NID_policy_constraints, NID_policy_mappings, NID_inhibit_any_policy:
-            _ = try DERElement(parsing: value)
+        case NID_policy_constraints:
+            for count in try Self.sequence(value) { try count.checkInteger() }
+            restrictsPolicies = true
+        case NID_policy_mappings:
+            for mapping in try Self.sequence(value) {
+                let pair: [UInt8] = try mapping.children().prefix(2).map(\.tag)
+                guard mapping.tag == Tag.sequence, pair == [Tag.identifier, Tag.identifier] else { throw .encoding }
+            }
+            restrictsPolicies = true
+        case NID_inhibit_any_policy:
+            let count = try DERElement(parsing: value)
+            guard count.tag == Tag.integer else { throw .encoding }
+            try count.checkInteger()
             restrictsPolicies = true
         default: return false
         }
         return true
+    }
+
+    private static func sequence(_ value: ArraySlice<UInt8>) throws(CertificateDefect) -> [DERElement] {
+        let list = try DERElement(parsing: value)
+        guard list.tag == Tag.sequence else { throw .encoding }
+        return try list.children()
     }
 
     /// Returns the object identifier with which each entry of a list begins.
@@ -85,9 +109,8 @@ struct CertificateFields {
         guard list.tag == Tag.sequence else { throw .encoding }
         return try list.children().map { (entry) throws(CertificateDefect) in
             let first: DERElement = try entry.children(atLeast: 1)[0]
-            guard entry.tag == Tag.sequence, first.tag == Tag.identifier, first.contents.last ?? 0x80 < 0x80 else {
-                throw .encoding
-            }
+            guard entry.tag == Tag.sequence else { throw .encoding }
+            try first.checkIdentifier(bitsMax: .max)
             return first
         }
     }
@@ -95,7 +118,9 @@ struct CertificateFields {
     private static func check(name: DERElement) throws(CertificateDefect) {
         for part in try name.children() {
             for attribute in try part.children() {
-                guard isText(try attribute.children(atLeast: 2)[1]) else {
+                let fields: [DERElement] = try attribute.children(atLeast: 2)
+                try fields[0].checkIdentifier()
+                guard isText(fields[1]) else {
                     throw CertificateDefect("has a subject or an issuer with an invalid string")
                 }
             }
@@ -108,8 +133,18 @@ struct CertificateFields {
         case V_ASN1_PRINTABLESTRING: value.contents.allSatisfy { $0.isAlphanumeric(or: " '()+,-./:=?*&") }
         case V_ASN1_IA5STRING: value.contents.allSatisfy { $0 < 0x80 }
         case V_ASN1_NUMERICSTRING: value.contents.allSatisfy { " 0123456789".utf8.contains($0) }
-        case V_ASN1_T61STRING, V_ASN1_BMPSTRING: true
+        case V_ASN1_T61STRING: true
+        case V_ASN1_BMPSTRING: isUCS2(Array(value.contents))
         default: false
+        }
+    }
+
+    /// Without surrogates and noncharacters.
+    private static func isUCS2(_ bytes: [UInt8]) -> Bool {
+        guard bytes.count.isMultiple(of: 2) else { return false }
+        return stride(from: 0, to: bytes.count, by: 2).allSatisfy { (index: Int) -> Bool in
+            let unit: UInt16 = UInt16(bytes[index]) << 8 | UInt16(bytes[index + 1])
+            return Unicode.Scalar(unit)?.properties.isNoncharacterCodePoint == false
         }
     }
 }

@@ -2,6 +2,7 @@
 struct DERElement: Hashable {
     enum Tag {
         static let boolean: UInt8 = 0x01
+        static let integer: UInt8 = 0x02
         static let bitString: UInt8 = 0x03
         static let null: UInt8 = 0x05
         static let identifier: UInt8 = 0x06
@@ -60,6 +61,28 @@ struct DERElement: Hashable {
         }
         guard found.count >= countMin else { throw .encoding }
         return found
+    }
+
+    /// Requires an object identifier in its shortest encoding. Go has 31 bits for each number, except in policies.
+    func checkIdentifier(bitsMax: Int = 31) throws(CertificateDefect) {
+        guard tag == Tag.identifier, let last = contents.last, last < 0x80 else { throw .encoding }
+        var bits: Int = 0
+        for byte in contents {
+            guard bits > 0 || byte != 0x80 else { throw .encoding }
+            bits += bits > 0 ? 7 : 8 - (byte & 0x7f).leadingZeroBitCount
+            guard bits <= bitsMax else {
+                throw CertificateDefect("has an object identifier with a number of more than \(bitsMax) bits")
+            }
+            if byte < 0x80 { bits = 0 }
+        }
+    }
+
+    /// Requires an integer of at most 64 bits in its shortest encoding, under any tag.
+    func checkInteger() throws(CertificateDefect) {
+        guard let first = contents.first, contents.count <= 8 else { throw .encoding }
+        guard let second = contents.dropFirst().first else { return }
+        let padding: UInt8 = second < 0x80 ? 0 : 0xff
+        guard first != padding else { throw .encoding }
     }
 
     private func check(depth: Int) throws(CertificateDefect) {

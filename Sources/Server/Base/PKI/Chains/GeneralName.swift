@@ -1,4 +1,4 @@
-internal import COpenSSL
+internal import Glibc
 
 /// An alternative name or a name constraint, of a kind that Go knows.
 struct GeneralName {
@@ -56,10 +56,7 @@ struct GeneralName {
 
     /// Empty for a URI without a host, and nil for a malformed one.
     private var uriHost: Bytes? {
-        let escapes: [Bytes] = bytes.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false)
-        guard bytes.allSatisfy({ $0 >= 0x20 && $0 < 0x7f }),
-            escapes.dropFirst().allSatisfy({ $0.prefix(2).count { "0123456789abcdefABCDEF".utf8.contains($0) } == 2 })
-        else { return nil }
+        guard bytes.allSatisfy({ $0 >= 0x20 && $0 < 0x7f }) else { return nil }
         var rest: Bytes = bytes
         if let end = bytes.prefix(while: { !"/?#".utf8.contains($0) }).firstIndex(of: Self.colon) {
             guard let first = bytes[..<end].first, first >= UInt8(ascii: "A"),
@@ -67,6 +64,11 @@ struct GeneralName {
             else { return nil }
             rest = bytes[end...].dropFirst()
         }
+        // Go decodes neither a query nor the opaque part of a URI such as a URN.
+        let isOpaque: Bool = rest.count < bytes.count && rest.first != UInt8(ascii: "/")
+        guard isOpaque || Self.hasValidEscapes(rest.prefix(while: { !"?#".utf8.contains($0) })),
+            Self.hasValidEscapes(rest.drop(while: { $0 != UInt8(ascii: "#") }))
+        else { return nil }
         guard rest.starts(with: "//".utf8) else { return [] }
         var host: Bytes = rest.dropFirst(2).prefix { !"/?#".utf8.contains($0) }
         if let end = host.lastIndex(of: Self.at) {
@@ -83,18 +85,22 @@ struct GeneralName {
         return host.allSatisfy { $0.isAlphanumeric(or: "-._~!$&'()*+,;=") } ? host : nil
     }
 
+    private static func hasValidEscapes(_ text: Bytes) -> Bool {
+        let escapes: [Bytes] = text.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false)
+        return escapes.dropFirst().allSatisfy { $0.prefix(2).count { "0123456789abcdefABCDEF".utf8.contains($0) } == 2 }
+    }
+
     static func isDomain(_ text: Bytes) -> Bool {
         text.isEmpty || text.allSatisfy { $0 > 0x20 && $0 < 0x7f } && !labels(text).contains { $0.isEmpty }
     }
 
     /// Returns the bytes of an IP address; nil for any other text.
     static func address(_ text: Bytes) -> Bytes? {
-        guard text.allSatisfy({ $0.isAlphanumeric(or: ".:") }),
-            let parsed = unsafe a2i_IPADDRESS(String(decoding: text, as: UTF8.self))
-        else { return nil }
-        defer { unsafe ASN1_OCTET_STRING_free(parsed) }
-        return unsafe Bytes(
-            UnsafeBufferPointer(start: ASN1_STRING_get0_data(parsed), count: Int(ASN1_STRING_length(parsed))))
+        guard !text.contains(0) else { return nil }
+        let family: Int32 = text.contains(colon) ? AF_INET6 : AF_INET
+        var parsed = [UInt8](repeating: 0, count: family == AF_INET6 ? 16 : 4)
+        guard unsafe inet_pton(family, String(decoding: text, as: UTF8.self), &parsed) == 1 else { return nil }
+        return parsed[...]
     }
 
     /// Returns an IPv4 address in four bytes, also if it is written as an IPv6 address.

@@ -21,19 +21,27 @@ enum SubjectKey {
         let parts: [DERElement] = try info.children(atLeast: 2)
         let parameters: DERElement? = try parts[0].children().dropFirst().first
         let bytes: ArraySlice<UInt8> = parts[1].contents.dropFirst()
+        // Go shifts a key with unused bits, and OpenSSL does not.
+        guard parts[1].contents.first == 0 else { throw .encoding }
         guard let key = unsafe X509_get0_pubkey(certificate.handle.raw) else { throw Self.unsupported }
         let bits: Int32 = unsafe EVP_PKEY_get_bits(key)
         switch unsafe EVP_PKEY_get_base_id(key) {
         case EVP_PKEY_RSA:
             let numbers: [ArraySlice<UInt8>] = try DERElement(parsing: bytes).children(atLeast: 2).map(\.contents)
             guard parameters?.tag == DERElement.Tag.null, numbers.allSatisfy(Self.isPositive) else { throw .encoding }
+            try DERElement(DERElement.Tag.integer, numbers[1]).checkInteger()
             self = bits >= 1_024 && numbers[1].count <= 4 && numbers[1] != [1] ? .rsa(bits: bits) : .unusable
         case EVP_PKEY_EC:
             guard let parameters, Self.curves.contains(parameters.contents), bytes.first == Self.uncompressedPoint
             else { throw Self.unsupported }
             self = .ecdsa(bits: bits)
         case EVP_PKEY_ED25519: self = .ed25519
-        case EVP_PKEY_RSA_PSS, EVP_PKEY_DSA, EVP_PKEY_ED448: self = .unusable
+        case EVP_PKEY_DSA:
+            guard let parameters else { throw .encoding }
+            let numbers: [DERElement] = try parameters.children(atLeast: 3) + [DERElement(parsing: bytes)]
+            guard numbers.map(\.contents).allSatisfy(Self.isPositive) else { throw .encoding }
+            self = .unusable
+        case EVP_PKEY_RSA_PSS, EVP_PKEY_ED448: self = .unusable
         default: throw Self.unsupported
         }
     }
