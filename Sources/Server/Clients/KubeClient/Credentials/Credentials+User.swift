@@ -87,7 +87,7 @@ extension Credentials {
                 "Basic \(Base64.encode(Array("\(name):\(try user.text("password") ?? "")".utf8)))"
         }
         credential.certificatePEM = try user.material("client-certificate") ?? []
-        credential.keyPEM = try user.material("client-key") ?? []
+        credential.keyPEM = try user.clientKey()
         guard credential.certificatePEM.isEmpty == credential.keyPEM.isEmpty else {
             throw KubeconfigError("client-certificate and client-key go together")
         }

@@ -84,7 +84,7 @@ public struct Kubeconfig: Sendable {
     }
 
     /// Takes `USER:PASSWORD@` out of the server's URL, so that no message shows it. Returns it as an Authorization header.
-    private static func removeLogin(from cluster: inout KubeconfigEntry) throws(KubeconfigError) -> String? {
+    static func removeLogin(from cluster: inout KubeconfigEntry) throws(KubeconfigError) -> String? {
         guard let url = try cluster.text("server"), let start = url.firstRange(of: "://")?.upperBound,
             let end = url[start...].prefix(while: { $0 != "/" && $0 != "?" && $0 != "#" }).lastIndex(of: "@")
         else { return nil }
@@ -99,7 +99,7 @@ public struct Kubeconfig: Sendable {
         var tls = ClientTLSConfiguration(
             serverCAsPEM: try cluster.material("certificate-authority") ?? [],
             certificateChainPEM: try user.material("client-certificate") ?? [],
-            privateKeyPEM: try user.material("client-key") ?? [], serverName: try cluster.text("tls-server-name"))
+            privateKeyPEM: try user.clientKey(), serverName: try cluster.text("tls-server-name"))
         tls.verifiesServer = try !cluster.flag("insecure-skip-tls-verify")
         guard tls.verifiesServer || tls.serverCAsPEM.isEmpty else {
             throw KubeconfigError("insecure-skip-tls-verify: the cluster also has a CA; remove one of them")

@@ -4,6 +4,8 @@ import Wire
 
 /// A map in a kubeconfig file: the file itself, or a cluster, a user or a context in it.
 struct KubeconfigEntry: Sendable {
+    private static let fileBytesMax: Int = 256 * 1024 * 1024
+
     var fields = ValueMap()
     /// The directory of the file, to which relative paths refer.
     var folder: String = ""
@@ -70,10 +72,15 @@ struct KubeconfigEntry: Sendable {
     }
 
     func contents(_ file: String, for key: String) throws(KubeconfigError) -> [UInt8] {
-        guard let data = FileManager.default.contents(atPath: path(file)) else {
+        do throws(FileError) { return try Files.read(path(file), bytesMax: Self.fileBytesMax) } catch {
             throw KubeconfigError("\(key): cannot read \(path(file))")
         }
-        return [UInt8](data)
+    }
+
+    /// As in client-go, a key without a certificate is ignored.
+    func clientKey() throws(KubeconfigError) -> [UInt8] {
+        if try text("client-certificate") == nil, try text("client-certificate-data") == nil { return [] }
+        return try material("client-key") ?? []
     }
 
     func path(_ file: String) -> String { file.hasPrefix("/") || folder.isEmpty ? file : "\(folder)/\(file)" }

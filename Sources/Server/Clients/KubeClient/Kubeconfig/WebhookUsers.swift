@@ -44,7 +44,8 @@ public final class WebhookUsers: Sendable {
             return
         }
         var authority: String?
-        if let cluster = clusters[try context.text("cluster") ?? ""], try cluster.text("server") != nil {
+        if var cluster = clusters[try context.text("cluster") ?? ""], try cluster.text("server") != nil {
+            _ = try Kubeconfig.removeLogin(from: &cluster)
             authority = try ServerURL(of: cluster).authority
         }
         current = (user, authority)
