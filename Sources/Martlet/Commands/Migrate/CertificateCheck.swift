@@ -3,6 +3,7 @@ import KubeClient
 import PKI
 import Posix
 import Transport
+import Wire
 
 /// Verifies the certificates in this machine's kubeconfigs, as Martlet's API server and components would.
 struct CertificateCheck {
@@ -31,6 +32,12 @@ struct CertificateCheck {
         findings.append(Finding(.isNotChecked, "client certificates", "\(scope): list more files in KUBECONFIG"))
     }
 
+    /// Aggregated API servers verify this certificate with the CAs of `--requestheader-client-ca-file`.
+    static func verify(proxyClient path: String, authorities: String) throws {
+        try CertificatePool(Certificate.all(pem: Files.read(authorities))).verify(
+            Certificate.all(pem: Files.read(path)), for: .client, nowSeconds: Int64(Date().timeIntervalSince1970))
+    }
+
     private mutating func otherKubeconfigs(in directory: String) -> [String] {
         let environment: [String: String] = ProcessInfo.processInfo.environment
         var usual: [String] = [Self.kubeletKubeconfig]
@@ -43,7 +50,24 @@ struct CertificateCheck {
     }
 
     private mutating func check(_ path: String, isOfComponent: Bool) throws {
-        let config = try Kubeconfig(path: path)
+        let file = try KubernetesFile(Files.read(path), at: path, .takesLastKey)
+        guard case .map(let root) = file.value, case .list(let contexts)? = root["contexts"] else {
+            return try check(Kubeconfig(path: path), at: path, isOfComponent: isOfComponent)
+        }
+        var current: String = ""
+        if case .string(let name)? = root["current-context"] { current = name }
+        for case .map(let context) in contexts {
+            var name: String = ""
+            if case .string(let text)? = context["name"] { name = text }
+            let place: String = name == current ? path : "\(path) (context \(name))"
+            do {
+                let config = try Kubeconfig.load(path: path, context: name, environment: [:])
+                try check(config, at: place, isOfComponent: isOfComponent && name == current)
+            } catch { findings.append(Finding(.isNotChecked, place, "cannot be read as a kubeconfig: \(error)")) }
+        }
+    }
+
+    private mutating func check(_ config: Kubeconfig, at path: String, isOfComponent: Bool) throws {
         guard let tls = config.tls else { return }
         let presented: [Certificate] = try Certificate.all(pem: tls.certificateChainPEM)
         let serverProblem: ChainProblem? = try problemOfServer(for: tls, host: config.host)
@@ -58,10 +82,13 @@ struct CertificateCheck {
         let clients = CertificatePool(try Certificate.all(pem: server.clientCAsPEM))
         do throws(ChainProblem) {
             try clients.verify(presented, for: .client, nowSeconds: nowSeconds)
-            verified.append("\(path) (context \(config.context))")
+            verified.append(path)
         } catch {
             if !isOfComponent, error == .unknownAuthority, serverProblem == .unknownAuthority {
                 findings.append(Finding(.isNotChecked, path, "shares no CA with this server, and may be another's"))
+            } else if !isOfComponent, error == .expired {
+                findings.append(
+                    Finding(.hasNoEffect, path, "its certificate has expired, so Kubernetes rejects it too"))
             } else {
                 findings.append(Finding(.fails, path, "the server would reject its client certificate: \(error)"))
             }

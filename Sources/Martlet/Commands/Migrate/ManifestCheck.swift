@@ -167,12 +167,18 @@ struct ManifestCheck {
                 ).check()
             }
         }
+        if let path = flags.frontProxy.proxyClientCertFile, let authorities = flags.frontProxy.requestheaderClientCaFile
+        {
+            attempt(.apiServer, flag: "--proxy-client-cert-file") {
+                try CertificateCheck.verify(proxyClient: path, authorities: authorities)
+            }
+        }
         if settings.audit != nil, let path = flags.auditWebhook.auditWebhookConfigFile {
             attempt(.apiServer, flag: "--audit-webhook-config-file") { try Kubeconfig(path: path).tls?.check() }
         }
         for (path, users) in settings.webhookUsers {
             findings += users.failures.map { Finding(.fails, path, $0) }
-            if let text = users.withheld { findings.append(Finding(.isNotChecked, path, text)) }
+            if let text = users.withheld { findings.append(Finding(.fails, path, text)) }
         }
     }
 
