@@ -30,7 +30,8 @@ def oid(text: str) -> bytes:
     first, second, *rest = map(int, text.split("."))
     data = b""
     for number in (first * 40 + second, *rest):
-        data += bytes([0x80 | number >> shift & 0x7F for shift in (21, 14, 7) if number >> shift] + [number & 0x7F])
+        leading = [0x80 | number >> shift & 0x7F for shift in range(126, 0, -7) if number >> shift]
+        data += bytes([*leading, number & 0x7F])
     return element(6, data)
 
 
@@ -206,7 +207,12 @@ def after_twin(change: Variation) -> Variation:
     return vary
 
 
-EMAIL = element(0x31, sequence(oid("1.2.840.113549.1.9.1"), element(0x16, b"jane@other.test")))
+def attribute(name: str, tag: int, value: bytes) -> bytes:
+    return element(0x31, sequence(oid(name), element(tag, value)))
+
+
+EMAIL = attribute("1.2.840.113549.1.9.1", 0x16, b"jane@other.test")
+UUID = f"2.25.{2**127}"
 REQUIRES_POLICY = extension(POLICY_LIMITS, sequence(integer(0, 0x80)), True)
 ANY_ROLE: dict[str, Variation] = {
     "expired": setting(days=(-7, -1)),
@@ -252,6 +258,19 @@ ANY_ROLE: dict[str, Variation] = {
     "malformed boolean": extension(BASIC, sequence(element(1, b"\x01"))),
     "malformed policies": policies("1.2.3", "1.2.3"),
     "malformed information access": extension("1.3.6.1.5.5.7.1.1", sequence(NULL)),
+    "largest identifier": extension(f"2.25.{2**31 - 1}", NULL),
+    "UUID as a policy": policies(UUID),
+    "malformed extension identifier": extension(f"2.25.{2**31}", NULL),
+    "malformed purpose": extension(PURPOSES, sequence(oid(SERVER), oid(CLIENT), oid(UUID))),
+    "malformed attribute": named("{}", 0x0C, attribute(UUID, 0x0C, b"a")),
+    "malformed access method": extension("1.3.6.1.5.5.7.1.1", sequence(sequence(oid(UUID), general_name("uri:a")))),
+    "malformed padded policy": extension(POLICIES, sequence(sequence(element(6, b"\x2a\x80\x01")))),
+    "malformed path length": extension(BASIC, sequence(TRUE, integer(2**70))),
+    "malformed policy limit": extension(POLICY_LIMITS, sequence(integer(2**70, 0x80))),
+    "malformed policy mappings": extension("2.5.29.33", sequence(NULL)),
+    "malformed inhibitAnyPolicy": extension("2.5.29.54", NULL),
+    "BMP string": named("{}", 0x0C, attribute("2.5.4.10", 0x1E, b"\0\xe9")),
+    "malformed BMP string": named("{}", 0x0C, attribute("2.5.4.10", 0x1E, b"\xff\xff")),
 }
 AUTHORITIES: dict[str, Variation] = {
     "no basic constraints": together(ANY_ROLE["usage keyCertSign"], lambda _, draft: draft.extensions.pop(BASIC, None)),
@@ -274,6 +293,7 @@ AUTHORITIES: dict[str, Variation] = {
 CONSTRAINED = {
     "dns:": ["dns:a.test"],
     "dns:svc": ["dns:A.SVC", "dns:asvc", "dns:a..svc", "dns:a.svc.", "ip:10.0.0.1", "uri:urn:a", "email:a"],
+    "dns:local": ["dns:*", "uri:urn:uuid:1", "uri:tag:a.test,2022:b"],
     "dns:.default.svc": ["dns:default.svc", "dns:*.default.svc"],
     "dns:a.b.test": ["dns:*.b.test", "dns:*a.b.test", "dns:*.c.test"],
     "ip:10.0.0.0/255.0.0.0": ["ip:10.0.0.1", "ip:11.0.0.1", "ip:::1"],
@@ -300,6 +320,18 @@ LEAVES: dict[str, Variation] = {
         f"perhaps malformed {name}": names(f"dns:{HOST}", name)
         for name in ("dns:é", "dns:", "dns:a b", "uri:a://b c", "uri:a://b./", "uri:a://b:c", "uri::", "uri:a:/%z")
     },
+    **{
+        f"perhaps malformed {uri}": names(f"dns:{HOST}", f"uri:{uri}")
+        for uri in ("urn:b:1%", "urn:b#%", "a://b/?%", "a://[::1.02.3.4]/", "a://[::1]/")
+    },
+}
+#: Changes to the text of a webhook's caBundle.
+BUNDLES: dict[str, Callable[[str], str]] = {
+    "after a truncated block": lambda text: f"{text[:158]}\n{text}",
+    "byte order mark": lambda text: f"\ufeff{text}",
+    "blank lines": lambda text: text.replace("\n", "\r\n\n"),
+    "headers": lambda text: text.replace("\n", "\nA: b\n\n", 1),
+    "trailing byte": lambda text: ssl.DER_cert_to_PEM_cert(ssl.PEM_cert_to_DER_cert(text) + b"\0"),
 }
 VARIATIONS: dict[str, Variation] = {
     **{f"{role}: {name}": one for role in ("root", "ca") for name, one in (ANY_ROLE | AUTHORITIES).items()},
@@ -318,4 +350,9 @@ def generate(seed: int) -> list[Chain]:
     chance = random.Random(seed)
     single = [[name] for name in VARIATIONS if seed == 0]
     combined = [chance.sample(list(VARIATIONS), chance.randint(2, 4)) for _ in range(40 if single else 500)]
-    return [Chain(number, variations) for number, variations in enumerate(single + combined)]
+    chains = [Chain(number, variations) for number, variations in enumerate(single + combined)]
+    for name, change in BUNDLES.items() if single else ():
+        chain = Chain(len(chains), [])
+        chain.name, chain.bundle, chain.can_be_client_ca = f"bundle: {name}", change(chain.bundle), False
+        chains.append(chain)
+    return chains

@@ -712,3 +712,20 @@ def test_a_key_that_cannot_sign_tokens_is_rejected_at_the_start(tmp_path, place)
     write_pem(path, key_pem(private_key("ed25519", "sa")))
     flags = [f"--service-account-signing-key-file={path}"] if place == "flag" else []
     assert "sa.key" in failure_at_start(ControlPlane(tmp_path, *API_ONLY, *flags))
+
+
+@pytest.mark.parametrize("serial", [5, -5])
+def test_a_ca_that_go_rejects_gets_a_warning_and_a_short_key_identifier_none(tmp_path, serial):
+    write_pem(tmp_path / "pki/ca.key", key_pem(private_key("p256", "ca")))
+    words = (
+        f"openssl req -config /dev/null -x509 -key ca.key -subj /CN=ca -days 900 -set_serial {serial} -out ca.crt"
+        " -addext basicConstraints=CA:TRUE -addext subjectKeyIdentifier=0102 -addext authorityKeyIdentifier=none"
+    )
+    subprocess.run(words.split(), cwd=tmp_path / "pki", check=True)
+    command = [BIN / "martlet", "serve", f"--data-dir={tmp_path}", "--listen=127.0.0.1:0", *API_ONLY]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+        line = process.stdout.readline()
+        process.terminate()
+        log = process.stderr.read()
+    assert line.startswith("ready"), log
+    assert ("kubectl and Martlet reject" in log) == (serial < 0), log

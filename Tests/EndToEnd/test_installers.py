@@ -154,7 +154,8 @@ networking: {{podSubnet: "10.244.0.0/16,fd00:10:244::/56", serviceSubnet: "10.96
     assert serve(tmp_path / "a", etcd, *API_ONLY).stop() == 0
     found, text = findings("--manifests", manifests, "--etcd", etcd.urls)
     assert {effect for effect, _ in found} == {"no effect"}, text
-    assert all(f"{tmp_path}/{name}.conf (context" in text for name in ("admin", "kubelet", "scheduler")), text
+    (verified,) = (str(row) for row in json.loads(text) if row["subject"] == "client certificates")
+    assert all(f"{tmp_path}/{name}.conf" in verified for name in ("admin", "kubelet", "scheduler")), text
 
     # The CA is renewed with its key and another key identifier. One certificate has a weak signature.
     def openssl(words):
@@ -176,6 +177,16 @@ networking: {{podSubnet: "10.244.0.0/16,fd00:10:244::/56", serviceSubnet: "10.96
     assert unchecked >= {SCHEDULER, "client certificates", "other servers"}
     summary = martlet("migrate", "check", "--etcd", etcd.urls).stdout
     assert "flags, files and certificates" in summary and summary.endswith("can still fail.\n")
+
+    # A context that is not current, an expired leftover, and a front proxy's certificate from the wrong CA.
+    (tmp_path / "jane.conf").write_text(json.dumps(config | {"current-context": ""}))
+    openssl("x509 -req -days -1 -in jane.csr -CA pki/ca.crt -CAkey pki/ca.key -out old.crt")
+    (tmp_path / "old.conf").write_text(json.dumps(config).replace("jane.crt", "old.crt"))
+    (tmp_path / "pki/front-proxy-ca.crt").write_text((tmp_path / "pki/etcd/ca.crt").read_text())
+    found, text = findings("--manifests", manifests, "--etcd", etcd.urls)
+    assert ("no effect", f"{tmp_path}/old.conf") in found, text
+    failing = {f"{tmp_path}/jane.conf (context {config['current-context']})", "kube-apiserver --proxy-client-cert-file"}
+    assert {subject for effect, subject in found if effect == "fails"} == failing, text
 
 
 # MARK: martlet migrate check

@@ -30,7 +30,7 @@ pytestmark = needs_kubernetes
 STRICTER = re.compile(
     r'empty usage|empty purposes|email:"b c"'
     # Later versions of Go than the judge's reject these too.
-    r"|dns:a.b.test above dns:\*a|uri:urn:a|uri:https://10"
+    r"|dns:a.b.test above dns:\*a|uri:a.test above uri:(urn:a|https://10)"
 )
 CORE = "/api/v1/namespaces/default"
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
@@ -113,7 +113,7 @@ class Court:
                 f"127.0.0.1:{port}": {"username": "a", "password": "b"},
                 "other.kube-system.svc": {"token": "for-port-443"},
             },
-            "Mutating": {"*": {"token": "for-all"}, f"exact.default.svc:{port}": {}},
+            "Mutating": {"*": {"token": "for-all", "client-key": "pki/admin.key"}, f"exact.default.svc:{port}": {}},
         }
         version, plugins = {"apiVersion": "apiserver.config.k8s.io/v1"}, []
         for kind, entries in users.items():

@@ -52,7 +52,8 @@ struct KubeconfigTests {
     func webhookUsers() async throws {
         let path: String = NSTemporaryDirectory() + "/\(UUID().uuidString)"
         let users: String = "\n- {name: a.b.svc, user: {token: a}}\n- {name: '*.c.svc', user: {token: c}}"
-        try (text + users).write(toFile: path, atomically: false, encoding: .utf8)
+        let withLogin: String = text.replacing("https://127", with: "https://a:b@127")
+        try (withLogin + users).write(toFile: path, atomically: false, encoding: .utf8)
         let file = try WebhookUsers(path: path)
         try FileManager.default.removeItem(atPath: path)
         let tokens: [(String, String?)] = [
@@ -64,6 +65,7 @@ struct KubeconfigTests {
             #expect(header == token.map { "Bearer \($0)" })
         }
         #expect(file.withheld != nil)
+        #expect(try await WebhookUsers(path: "/dev/null").identity(for: "a.b.svc") == nil)
     }
 
     @Test(
