@@ -7,6 +7,7 @@ final class HTTP2ClientStream: @unchecked Sendable {
 
     /// The error code of a request that the server has not processed, such as one after its GOAWAY.
     private static let refusedStream: UInt32 = 7
+    private static let http1Required: UInt32 = 0xd
 
     let number: Int32
     private let session: HTTP2ClientSession
@@ -120,7 +121,9 @@ final class HTTP2ClientStream: @unchecked Sendable {
 
     func closed(errorCode: UInt32) {
         isClosed = true
-        if errorCode == Self.refusedStream, failure == nil { failure = .refusedRequest }
+        if errorCode == Self.refusedStream || errorCode == Self.http1Required, failure == nil {
+            failure = .refusedRequest
+        }
         if errorCode == 0, responseHead != nil { incoming.finish() } else { incoming.fail(.disconnected) }
         wakeWaiters()
     }
