@@ -91,3 +91,17 @@ def test_a_prefix_that_matches_no_client_fails_and_names_the_clients() -> None:
     done = run("kubernetes-admin", BIN / "martlet", "settle", "--for=1ms")
     assert done.returncode == 1 and "At rest" in done.stdout and "faults: 0, because" in done.stderr
     assert run("a", "sh", "-c", "exit 7").returncode == 7
+
+
+def test_the_write_log_has_rejections_without_a_fixed_name_or_a_kind(tmp_path: pathlib.Path) -> None:
+    with FaultyPlane(tmp_path, "nobody", 0, "--simulated-nodes=0", *API_ONLY) as plane:
+        client = Client(plane, "shop", AGENT)
+        with contextlib.closing(client.connection):
+            client("POST", "/api/v1/namespaces", {"metadata": {"name": "shop"}})
+            for number in range(3):
+                client("POST", "services", {"metadata": {"name": f"a{number}"}}, accepted=422)
+                client.open("POST", "/apis/example.com/v1/namespaces/shop/apps", {"spec": {}}, accepted=404).read()
+            repeated = client("GET", "/martlet/writes")["repeated"]
+            assert sorted((one["code"], one["count"]) for one in repeated) == [(404, 3), (422, 3)]
+            client("DELETE", "/api/v1/namespaces/shop")
+            assert client("GET", "/martlet/writes")["repeated"] == []

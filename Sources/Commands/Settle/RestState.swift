@@ -16,6 +16,7 @@ struct RestState {
     var missingLog: String?
     var isListed: Bool = false
     private var repeated: [RepeatedWrite] = []
+    private var unretried: [String] = []
     /// When an injected fault last kept a change from a client.
     private var lastWithheld: Duration = .zero
 
@@ -25,6 +26,7 @@ struct RestState {
         repeated = log.items("repeated").map { RepeatedWrite($0, kinds: kinds, now: now) }
             .filter { namespace == nil || $0.object.namespace == namespace }
             .filter { !changes.ignores($0) && !($0.author.isBuiltIn && $0.isRoutine) }
+        unretried = log.items("unretried").compactMap(\.asString)
         if let withheld = log.integer("withheld"), withheld <= changes.revision { lastWithheld = now }
     }
 
@@ -58,6 +60,9 @@ struct RestState {
         if let missingLog { report.unchecked.append("authors, and empty or rejected writes (\(missingLog))") }
         if !isAtRest, now < lastWithheld + quiet {
             report.unchecked.append("reactions to events that --faults withholds")
+        }
+        if !unretried.isEmpty {
+            report.unchecked.append("later retries of what --faults has refused: \(unretried.listing(atMost: 5))")
         }
         if isAtRest, quiet <= .seconds(15), changes.hasObjects(of: "horizontalpodautoscalers.autoscaling") {
             report.unchecked.append("autoscalers, which act every 15 seconds by default (use --for 20s)")

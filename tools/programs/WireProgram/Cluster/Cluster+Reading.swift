@@ -8,6 +8,8 @@ import Wire
 
 extension Cluster {
     private static let bulkRetriesMax: Int = 10
+    /// The server's limit for one bulk read.
+    private static let bulkResourcesMax: Int = 1000
 
     /// Returns the objects of resources. The bulk service reads them all at one revision, REST each resource at its own.
     ///
@@ -16,7 +18,9 @@ extension Cluster {
         guard !resources.isEmpty else { return [] }
         let progress = ProgressBar(total: resources.count, unit: "resources")
         defer { progress.clear() }
-        guard hasBulkService else { return try await readInPages(resources, namespace, selector, progress) }
+        guard hasBulkService, resources.count <= Self.bulkResourcesMax else {
+            return try await readInPages(resources, namespace, selector, progress)
+        }
         for _ in 0..<Self.bulkRetriesMax {
             do { return try await readInBulk(resources, namespace, selector, progress) } catch let error as APIError {
                 guard [429, 503].contains(error.code) else { throw error }

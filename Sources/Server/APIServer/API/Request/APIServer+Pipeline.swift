@@ -49,7 +49,10 @@ extension APIServer {
                     }
                 }
             }
-            writes?.end(write, of: request, error: nil, registry)
+            // A request for a group that is not served gets a response, not an error.
+            writes?.end(
+                write, of: request, error: (answer as? APIResponse)?.status == 404 ? APIError.unknownPath : nil,
+                registry)
             return .success(answer)
         } catch {
             writes?.end(write, of: request, error: error, registry)

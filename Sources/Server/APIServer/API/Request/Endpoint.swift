@@ -42,7 +42,7 @@ extension APIServer {
         switch endpoint {
         case .operators:
             if let writes, target.path == WriteLog.path, target.verb == "get" {
-                return writes.response(query, withheld: faults?.oldestWithheld)
+                return writes.response(query, faults: faults)
             }
             if let response = try await undeleteResponse(to: request, context) { return response }
             if let response = try await leftoversResponse(context) { return response }

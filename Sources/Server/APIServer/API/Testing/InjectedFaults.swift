@@ -27,12 +27,14 @@ public final class InjectedFaults: Sendable {
 
     private struct State {
         var schedules: [Series: FaultSchedule] = [:]
+        var backoffs: [ClientName: ClientBackoff] = [:]
+        var usedPrefixes: Set<String> = []
         var counts: [Counter: Int] = [:]
         var matched: Set<ClientName> = []
         var others: Set<ClientName> = []
         /// The first revision of each group of events that is being held back.
         var held: [Revision] = []
-        /// By resource: the clients that have to list or watch again, and the first revision that they lack.
+        /// The clients that have to list, watch or repeat a request, and the first revision that they lack.
         var interrupted: [Series: (revision: Revision, deadline: ContinuousClock.Instant)] = [:]
     }
 
@@ -41,7 +43,7 @@ public final class InjectedFaults: Sendable {
     private static let namedClientsMax: Int = 20
     private static let seriesMax: Int = 100_000
     private static let hidingTime: Duration = .seconds(3)
-    /// How long a client is expected back after a refused list or watch, and after an expiry.
+    /// How long a client is expected back after a refusal, and after an expiry.
     private static let returnTimes: (refusal: Duration, expiry: Duration) = (.seconds(10), .seconds(30))
 
     private let prefixes: [String]
@@ -69,9 +71,19 @@ public final class InjectedFaults: Sendable {
                 + "\(prefixes.joined(separator: " or ")); "
                 + (names.isEmpty ? "no client has sent an authorized request for objects" : "choose from: \(names)")
         }
+        let unused: [String] = prefixes.filter { !now.usedPrefixes.contains($0) }.map {
+            "; no client begins with \($0)"
+        }
         let parts: [String] = Counter.allCases.map { "\($0.rawValue) \(now.counts[$0] ?? 0)" }
         return "faults: \(now.counts.values.reduce(0, +)) with seed \(seed) for \(names): "
-            + parts.joined(separator: ", ")
+            + parts.joined(separator: ", ") + unused.joined()
+    }
+
+    /// The refused requests that their clients have not sent again.
+    var unretried: [String] {
+        state.withLock { state in
+            state.backoffs.flatMap { client, backoff in backoff.unretried.keys.map { "\($0) by \(client)" } }
+        }
     }
 
     /// The oldest change that a client has not seen yet because of a fault.
@@ -129,10 +141,11 @@ public final class InjectedFaults: Sendable {
     }
 
     private func selects(_ request: RequestContext, _ agent: String) -> Bool {
-        let isMatch: Bool = [request.user.name, request.caller.name, agent].contains { name in
-            prefixes.contains { name.hasPrefix($0) }
-        }
+        let names: [String] = [request.user.name, request.caller.name, agent]
+        let used: [String] = prefixes.filter { prefix in names.contains { $0.hasPrefix(prefix) } }
+        let isMatch: Bool = !used.isEmpty
         state.withLock { state in
+            state.usedPrefixes.formUnion(used)
             if isMatch, state.matched.count < Self.namedClientsMax { state.matched.insert(ClientName(of: request)) }
             if !isMatch, state.others.count < Self.namedClientsMax { state.others.insert(ClientName(of: request)) }
         }
@@ -144,22 +157,27 @@ public final class InjectedFaults: Sendable {
         // The operations of an atomic batch are only committed together, later.
         let isWrite: Bool = operation.verb.isChange && operation.batch == nil
         let series = Series(client: cache.client, name: kind)
-        return state.withLock { state in
-            if state.schedules.count >= Self.seriesMax { state.schedules = [:] }
+        let awaited: Series = operation.verb == .list || operation.verb == .watch ? cache : series
+        return state.withLock { state -> (FaultSchedule.Fault, Int)? in
+            if state.schedules.count >= Self.seriesMax { (state.schedules, state.backoffs) = ([:], [:]) }
+            // An informer has a backoff of its own.
+            if awaited == series, state.backoffs[series.client, default: ClientBackoff()].spares(kind, now: .now) {
+                state.interrupted[awaited] = nil
+                return nil
+            }
             var schedule: FaultSchedule = state.schedules[series] ?? FaultSchedule(kind, seed: seed)
             let fault: FaultSchedule.Fault? = schedule.next(
                 operation.verb == .watch ? .watch : isWrite ? .write : .read)
             let dice: Int = schedule.random(below: 1000)
             state.schedules[series] = schedule
-            if operation.verb == .list || operation.verb == .watch {
-                if fault?.failsRequest != true {
-                    state.interrupted[cache] = nil
-                } else if schedule.isInCycle {
-                    // Later refusals never end, so a cluster that waited for them would never be at rest.
-                    let deadline: ContinuousClock.Instant = .now + Self.returnTimes.refusal
-                    let earlier: ContinuousClock.Instant = state.interrupted[cache]?.deadline ?? deadline
-                    state.interrupted[cache] = (Revision.none, max(earlier, deadline))
-                }
+            if awaited == series { state.backoffs[series.client]?.note(fault, of: kind, now: .now) }
+            if fault != .throttling, fault != .refusal {
+                state.interrupted[awaited] = nil
+            } else if schedule.isInCycle {
+                // Later refusals never end, so a cluster that waited for them would never be at rest.
+                let deadline: ContinuousClock.Instant = .now + Self.returnTimes.refusal
+                let earlier: ContinuousClock.Instant = state.interrupted[awaited]?.deadline ?? deadline
+                state.interrupted[awaited] = (Revision.none, max(earlier, deadline))
             }
             return fault.map { ($0, dice) }
         }

@@ -38,9 +38,12 @@ public final class WriteLog: Sendable {
         var earlierPause: Duration = .zero
 
         mutating func touch() {
-            earlierPause = pause
-            pause = last.duration(to: .now)
+            let latest: Duration = last.duration(to: .now)
             last = .now
+            // An event causes an early retry, but does not reset a backoff.
+            if latest < pause, pause * 2 >= earlierPause * 3, pause <= earlierPause * 3 { return }
+            earlierPause = pause
+            pause = latest
         }
     }
 
@@ -100,7 +103,14 @@ public final class WriteLog: Sendable {
             return state.withLock { state in
                 state.streaks[key] = nil
                 state.streaks[unnamed] = nil
+                if unnamed.resource == "namespaces", operation?.verb == .delete {
+                    state.streaks = state.streaks.filter { $0.key.namespace != unnamed.name }
+                }
             }
+        }
+        // A client may choose another name for each attempt.
+        if key != unnamed, error != nil, error?.code != 409, state.withLock({ $0.streaks[key] == nil }) {
+            add(unnamed, error)
         }
         add(key, error)
     }
@@ -137,7 +147,7 @@ public final class WriteLog: Sendable {
     }
 
     /// - Parameter query: With `authorsFrom`, the response has the authors from that revision on.
-    func response(_ query: QueryParameters, withheld: Revision?) -> APIResponse {
+    func response(_ query: QueryParameters, faults: InjectedFaults?) -> APIResponse {
         let first: Int64? = query["authorsFrom"].flatMap { Int64($0) }
         let authors: [(revision: Revision, client: ClientName)] =
             first.map { first in state.withLock { $0.authors.filter { $0.revision.number >= first } } } ?? []
@@ -150,7 +160,8 @@ public final class WriteLog: Sendable {
                 return .map(fields)
             })
         document["repeated"] = .list(streaks.map { Self.value(of: $0.value, $0.key) })
-        document["withheld"] = withheld.map { .int($0.number) }
+        document["withheld"] = faults?.oldestWithheld.map { .int($0.number) }
+        document["unretried"] = faults.map { .list($0.unretried.sorted().map { .string($0) }) }
         return APIResponse(status: 200, contentType: "application/json", body: .bytes(Value.map(document).json))
     }
 
