@@ -59,7 +59,9 @@ struct PodMobilityTests {
     {
         let status = "\(list): [{state: {running: {startedAt: '1970-01-01T01:00:00Z'}}}]"
         #expect(try mobility(spec: "nodeName: one", status: status).runningSinceSeconds == 3600)
-        #expect(try mobility(spec: "nodeName: one", status: "phase: Pending, " + status).runningSinceSeconds == .max)
+        #expect(
+            try mobility(spec: "nodeName: one", status: "phase: Pending, " + status).runningSinceSeconds
+                == (list == "containerStatuses" ? 3600 : Int64.max))
     }
 
     @Test func aProtectionThatExpires() throws {

@@ -18,9 +18,10 @@ extension PodMobility {
             described.nodeName != nil && pod.isReady
         if described.nodeName != nil, !described.isFinished {
             hasRestarted = pod.hasRestarted
-            runningSinceSeconds = (pod.status.initContainerStatuses + pod.status.containerStatuses)
-                .compactMap { $0.state.running?.startedAt?.seconds }.max()
-            if runningSinceSeconds != nil, pod.status.phase == "Pending" { runningSinceSeconds = .max }
+            let ofInit: Int64? = Self.lastStart(of: pod.status.initContainerStatuses)
+            let ofOthers: Int64? = Self.lastStart(of: pod.status.containerStatuses)
+            let isInitializing: Bool = ofInit != nil && ofOthers == nil && pod.status.phase == "Pending"
+            runningSinceSeconds = isInitializing ? .max : ofOthers.map { max($0, ofInit ?? $0) } ?? ofInit
         }
         if described.startedAtSeconds != nil || isReady { addresses = pod.status.podIPs.map(\.ip) }
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }
@@ -35,6 +36,10 @@ extension PodMobility {
             controllerKind: owner?.kind, priority: Int(described.priority), annotations: annotations)
         anchor = anchor(of: described, tenancy)
         isExpendable = tenancy == .expendable
+    }
+
+    private static func lastStart(of containers: [CoreV1.ContainerStatus]) -> Int64? {
+        containers.compactMap { $0.state.running?.startedAt?.seconds }.max()
     }
 
     private func anchor(of pod: PodDescription, _ tenancy: NodeTenancy) -> Anchor? {
