@@ -244,7 +244,7 @@ def test_an_unrendered_deployment_is_named_for_shared_values(tmp_path, file):
     assert change.objects() == [] and change.uncompared() == ["a/set.yaml"]
 
 
-@pytest.mark.parametrize("pattern", ["$values/{{name}}/a.yaml", "$values/{{file}}"])
+@pytest.mark.parametrize("pattern", ["$values/{{name}}/a.yaml", "$values/{{file}}", "$values/{{name}}.yaml"])
 @pytest.mark.parametrize("file", ["README.md", "live/a.yaml"])
 def test_a_pattern_does_not_depend_on_the_whole_repository(tmp_path, pattern, file):
     template = {"spec": {"source": {"chart": "a", "helm": {"valueFiles": [pattern]}}}}
@@ -258,6 +258,7 @@ def test_validate_hides_values_but_no_fields_or_names(tmp_path):
     files = {
         "a.yaml": manifest("ConfigMap", "postgres", "  labels: {a: _PLANTED}"),
         "b.yaml": manifest("Secret", "a", "stringData: {a: postgres, b: labels, c: PLANTED}"),
+        "c.yaml": manifest("ConfigMap", "wrong-type", "data: [PLANTED]"),
     }
     output = Repository(tmp_path, files).run(".", "--json").stdout
     assert '"name":"postgres"' in output and "metadata.(hidden)" not in output and "PLANTED" not in output

@@ -20,7 +20,8 @@ extension DeployedSource {
             deployment.inputs += found.filter { $0 != root }
             guard found.contains(root), let last = rest.last else { continue }
             // Without a fixed directory, only the last name tells the inputs from the rest of the repository.
-            let name: String = last.contains { "{}$".contains($0) } ? "*" : last
+            let name: String =
+                last.lastIndex(of: "}").map { "*\(last[$0...].dropFirst())" } ?? (last.contains("$") ? "*" : last)
             deployment.inputs += PathPattern("**/\(name)", in: root).matches(in: root).filter {
                 name != "*" || ChangedFiles.mayBeInput($0)
             }

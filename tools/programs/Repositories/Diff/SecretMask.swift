@@ -90,16 +90,9 @@ struct SecretMask {
     private func masked(finding given: Finding) -> Finding {
         var finding: Finding = given
         finding.value = given.value.map(masked(text:))
-        if finding.value != given.value || [.buildFailed, .notRendered, .syntax].contains(given.rule) {
-            let field: String = given.message.hasPrefix(given.field) ? given.field : ""
-            finding.message = field + masked(text: String(given.message.dropFirst(field.count)))
-            finding.suggestion = given.suggestion.map(masked(text:))
-        } else if given.value == nil, given.rule == .invalidValue, let start = given.message.firstIndex(of: "\""),
-            let end = given.message.lastIndex(of: "\"")
-        {
-            // The strings of a rejected map or list are only in the message.
-            finding.message.replaceSubrange(start..<end, with: masked(text: String(given.message[start..<end])))
-        }
+        let field: String = given.message.hasPrefix(given.field) ? given.field : ""
+        finding.message = field + masked(text: String(given.message.dropFirst(field.count)))
+        if finding.value != given.value { finding.suggestion = given.suggestion.map(masked(text:)) }
         return finding
     }
 
