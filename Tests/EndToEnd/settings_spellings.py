@@ -80,6 +80,7 @@ leaderElection: {leaderElect: null, leaseDuration: 0s, renewDeadline: 0s, resour
   resourceNamespace: "", retryPeriod: 0s}
 profiles: [{plugins: {bind: {}, preFilter: {enabled: [], disabled: null}}}]
 """
+DEFAULT_SORT = "queueSort: {enabled: [{name: PrioritySort}], disabled: [{name: '*'}]}"
 ADMISSION_FILE, SCHEDULER_FILE, KUBECONFIG_FILE = "admission-strict.yaml", "scheduler.yaml", "token-kubeconfig.yaml"
 SPELLINGS = [
     *(
@@ -106,6 +107,7 @@ SPELLINGS = [
     written("kubespray", ADMISSION_FILE, ADMISSION + KUBESPRAY_ADMISSION, "is not enabled"),
     written("kubespray", KUBECONFIG_FILE, KUBESPRAY_KUBECONFIG),
     written("kops", SCHEDULER_FILE, KOPS_SCHEDULER),
+    written("default-sort", SCHEDULER_FILE, TALOS_SCHEDULER.replace("bind: {}", DEFAULT_SORT)),
     changed("k0s-and-kamaji", "egress.yaml", "HTTPConnect", "GRPC"),
     changed("block", "encryption.yaml", KEY, f"|\n{' ' * 16}{KEY}"),
     changed("one-name", "encryption.yaml", "name: old", "name: new", "two aescbc keys"),

@@ -143,14 +143,21 @@ extension SchedulerProfile {
     ) throws(ConfigurationError) {
         guard let plugins = try points.map(point, fields: ["enabled", "disabled"]) else { return }
         let isFixed: Bool = fixedPoints.contains(point)
-        if isFixed, try !plugins.maps("enabled", fields: ["name", "weight"]).isEmpty {
-            throw plugins.problem("enabled", "is not supported")
+        let only: String? = ["queueSort": "PrioritySort", "bind": "DefaultBinder"][point]
+        var isEnabled: Bool = false
+        for plugin in try plugins.maps("enabled", fields: ["name", "weight"]) where isFixed {
+            guard let only, !isEnabled, try plugin.text("name") == only else {
+                throw plugins.problem("enabled", "is not supported")
+            }
+            isEnabled = true
         }
         for plugin in try plugins.maps("disabled", fields: ["name", "weight"]) {
             let name: String = try plugin.text("name") ?? ""
             if name != "*", !exists(name) {
                 notes.warnings.append((plugin.path, "there is no plugin \"\(name)\", so this entry disables nothing"))
-            } else if isFixed {
+            } else if let only, name != only, name != "*" {
+                notes.warnings.append((plugin.path, "\(name) is no \(point) plugin, so this entry disables nothing"))
+            } else if isFixed, !isEnabled {
                 throw plugins.problem("disabled", "is not supported")
             }
         }
