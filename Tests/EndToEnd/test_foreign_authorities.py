@@ -41,6 +41,7 @@ from authorities import (
     write_pair,
     write_pem,
 )
+from certificates import make_authority
 from evidence import note_response
 from joining import STORE, address, server, wait_for_voters
 from kubectl import Kubectl
@@ -729,3 +730,14 @@ def test_a_ca_that_go_rejects_gets_a_warning_and_a_short_key_identifier_none(tmp
         log = process.stderr.read()
     assert line.startswith("ready"), log
     assert ("kubectl and Martlet reject" in log) == (serial < 0), log
+
+
+@pytest.mark.parametrize(("start", "newline"), [("\ufeff", "\n"), ("", "\n\n")])
+def test_a_ca_file_may_have_a_byte_order_mark_or_blank_lines(tmp_path, start, newline):
+    path, _ = make_authority(tmp_path, "ca")
+    path.write_text(start + path.read_text().replace("\n", newline))
+    plane = ControlPlane(tmp_path, *API_ONLY, f"--client-ca-file={path}", f"--kubelet-certificate-authority={path}")
+    try:
+        assert plane.start().process.poll() is None
+    finally:
+        plane.kill()

@@ -30,8 +30,10 @@ pytestmark = needs_kubernetes
 STRICTER = re.compile(
     r'empty usage|empty purposes|email:"b c"'
     # Later versions of Go than the judge's reject these too.
-    r"|dns:a.b.test above dns:\*a|uri:a.test above uri:(urn:a|https://10)"
+    r"|dns:a.b.test above dns:\*a|above uri:(urn:|tag:|https://10)"
 )
+#: A form of CA files that earlier versions of Martlet have read, and Kubernetes does not.
+TOLERATED = "bundle: byte order mark"
 CORE = "/api/v1/namespaces/default"
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 
@@ -208,7 +210,7 @@ def test_both_judge_a_chain_alike(court: Court, role: str) -> None:
     )
     print(f"{len(court.chains)} chains: Kubernetes accepts {len(theirs)}, and Martlet {len(ours)}")
     assert 20 < len(theirs) < len(court.chains) - 20
-    faults = [f"only Martlet accepts {name}" for name in ours - theirs]
+    faults = [f"only Martlet accepts {name}" for name in ours - theirs if name != TOLERATED]
     faults += [f"only Kubernetes accepts {name}" for name in theirs - ours if not STRICTER.search(name)]
     if faults:
         pytest.fail("\n".join(sorted(faults)), pytrace=False)

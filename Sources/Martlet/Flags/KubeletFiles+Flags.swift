@@ -14,9 +14,7 @@ extension KubeletFiles {
                 "knows \(Self.addressTypesKnown.joined(separator: ", ")), not \"\(unknown)\"")
         }
         if let path = serve.kubelets.kubeletCertificateAuthority {
-            authoritiesPEM = try SettingFile.read(path, "--kubelet-certificate-authority") {
-                (pem) throws(PKIError) in _ = try (Certificate(pem: pem), Certificate.all(pem: pem))
-            }
+            authoritiesPEM = try SettingFile.readAuthorities(path, "--kubelet-certificate-authority")
         }
         switch (serve.kubelets.kubeletClientCertificate, serve.kubelets.kubeletClientKey) {
         case (nil, nil): break

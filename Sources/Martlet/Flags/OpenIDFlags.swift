@@ -63,10 +63,7 @@ struct OpenIDFlags: ParsableArguments {
         if let names = oidcSigningAlgs { issuer.algorithms = try Self.algorithms(names) }
         issuer.requiredClaims = try requiredClaims()
         if let path = oidcCaFile, !path.isEmpty {
-            issuer.authoritiesPEM = try SettingFile.read(path, "--oidc-ca-file") { (pem) throws(PKIError) in
-                // There must be at least one certificate, and none may be damaged.
-                _ = (try Certificate(pem: pem), try Certificate.all(pem: pem))
-            }
+            issuer.authoritiesPEM = try SettingFile.readAuthorities(path, "--oidc-ca-file")
         }
         return issuer
     }

@@ -21,15 +21,22 @@ struct PEMBlock {
     }
 
     /// Returns the contents of the certificate blocks that Go's encoding/pem finds, except those with headers.
+    ///
+    /// Like OpenSSL, which reads the same files, it also takes a byte order mark and the old label.
     static func certificates(inBundle pem: [UInt8]) -> [[UInt8]] {
         var found: [[UInt8]] = []
         var body: [UInt8]?
         for var line in pem.split(separator: 0x0a) {
+            if line.starts(with: [0xef, 0xbb, 0xbf]) { line.removeFirst(3) }
             if line.last == 0x0d { line.removeLast() }
             while line.last == 0x20 || line.last == 0x09 { line.removeLast() }
-            if line.elementsEqual("-----BEGIN CERTIFICATE-----".utf8) {
+            if ["-----BEGIN CERTIFICATE-----", "-----BEGIN X509 CERTIFICATE-----"].contains(where: {
+                line.elementsEqual($0.utf8)
+            }) {
                 body = []
-            } else if line.elementsEqual("-----END CERTIFICATE-----".utf8) {
+            } else if ["-----END CERTIFICATE-----", "-----END X509 CERTIFICATE-----"].contains(where: {
+                line.elementsEqual($0.utf8)
+            }) {
                 if let der = body.flatMap(decoded) { found.append(der) }
                 body = nil
             } else {

@@ -106,8 +106,18 @@ package enum SettingFile {
 
     /// Returns the certificates of CAs, without the private keys that their file may have too.
     package static func readAuthorities(_ path: String, _ flag: String) throws(SettingError) -> [UInt8] {
-        let pem: [UInt8] = try read(path, flag) { (pem) throws(PKIError) in _ = try Certificate(pem: pem) }
-        return Certificate.withoutKeys(pem)
+        var rewritten: [UInt8]?
+        let pem: [UInt8] = try read(path, flag) { (pem) throws(PKIError) in
+            let usable: [Certificate] = Certificate.readable(inBundle: pem)
+            let blockCount: Int = pem.indices.count { pem[$0...].starts(with: "-----BEGIN CERTIFICATE".utf8) }
+            // Go reads blocks with blank lines, and OpenSSL does not.
+            guard blockCount > 0, usable.count == blockCount, (try? Certificate.all(pem: pem)) == nil else {
+                _ = try (Certificate(pem: pem), Certificate.all(pem: Certificate.withoutKeys(pem)))
+                return
+            }
+            rewritten = try usable.map { (one) throws(PKIError) in try one.pem() }.flatMap { $0 }
+        }
+        return rewritten ?? Certificate.withoutKeys(pem)
     }
 
     /// Returns a key that signs service account tokens.

@@ -40,7 +40,6 @@ struct NameConstraints {
     private func allows(_ name: GeneralName) throws(CertificateDefect) -> Bool {
         let permitted: [GeneralName] = permitted.filter { $0.kind == name.kind }
         var excluded: [GeneralName] = excluded.filter { $0.kind == name.kind }
-        if name.kind == .uri, permitted.isEmpty, excluded.isEmpty { return true }
         guard name.kind == .address || name.domain != nil else { return false }
         if let domain = name.domain, domain.starts(with: GeneralName.wildcard), domain.contains(GeneralName.dot) {
             let label: GeneralName.Bytes = domain.prefix { $0 != GeneralName.dot }
