@@ -13,7 +13,7 @@ package struct IgnoreRule: Sendable {
     ].compactMap(IgnoreRule.init)
 
     package init?(_ text: String) {
-        let colon: String.Index? = text.indices.first { text[$0...].hasPrefix(":.") }
+        let colon: String.Index? = text.firstRange(of: ":.")?.lowerBound
         let object: Substring = text.hasPrefix(".") ? "" : text[..<(colon ?? text.endIndex)]
         let field: Substring = object.isEmpty ? text[...] : text[object.endIndex...].dropFirst()
         let parts: [Substring] = object.isEmpty ? [] : object.split(separator: "/", omittingEmptySubsequences: false)
@@ -25,7 +25,7 @@ package struct IgnoreRule: Sendable {
         name = parts.dropFirst().first.map { String($0) }
         var pieces: [Substring] = []
         var rest: Substring = field
-        while let star = rest.indices.first(where: { rest[$0...].hasPrefix("[*]") }) {
+        while let star = rest.firstRange(of: "[*]")?.lowerBound {
             pieces.append(rest[..<star])
             rest = rest[star...].dropFirst(3)
         }
@@ -42,7 +42,7 @@ package struct IgnoreRule: Sendable {
                 guard rest.hasPrefix("[") else { return false }
                 rest = rest.drop { $0 != "]" }.dropFirst()
             }
-            guard rest.hasPrefix(piece) else { return false }
+            guard rest.hasPrefix(String(piece)) else { return false }
             rest = rest.dropFirst(piece.count)
         }
         return rest.isEmpty || rest.hasPrefix(".") || rest.hasPrefix("[")
