@@ -61,10 +61,13 @@ def test_a_helm_release_gives_its_values_in_the_order_of_flux(tmp_path):
         {"kind": "ConfigMap", "name": "map"},
         {"kind": "Secret", "name": "key", "valuesKey": "k", "targetPath": "c"},
     ]
+    # A rejected name with a Secret's value is hidden, so the chart compares these values itself.
+    given = 'list .Release.Name .Release.Namespace .Values.a .Values.b .Values.c | join " "'
+    check = "{{ if " + given + ' | eq "front flux map inline key" }}\n' + manifest("ConfigMap", "equal", "wrong: 1")
     repository = Repository(
         tmp_path,
         {
-            **chart("charts/web", "{a: a, b: b, c: c}", echo=ECHO),
+            **chart("charts/web", "{a: a, b: b, c: c}", echo=ECHO, check=check + "\n{{ end }}"),
             "one.yaml": "b: one",
             "files/release.yaml": helm_release({"targetNamespace": "shop"}, valuesFiles=["one.yaml"]),
             "from/kustomization.yaml": "resources: [release.yaml, map.yaml, key.yaml]",
@@ -74,7 +77,7 @@ def test_a_helm_release_gives_its_values_in_the_order_of_flux(tmp_path):
         },
     )
     repository.findings(".")
-    assert sorted(one["name"] for one in errors(repository)) == ["front flux map inline key", "shop-front shop  one "]
+    assert sorted(one["name"] for one in errors(repository)) == ["(hidden)", "equal", "shop-front shop  one "]
 
 
 def test_defaults_that_nobody_deploys_are_not_checked_and_a_finding_appears_once(tmp_path):
