@@ -3,17 +3,48 @@ import Testing
 @testable import API
 
 @Suite struct ClientBackoffTests {
-    @Test(arguments: [(5, 640, true), (5, 100, false), (4, 60000, false)])
-    func sparesAClientWhoseRetriesHaveSlowed(refusals: Int, milliseconds: Int, isSpared: Bool) {
-        let start = ContinuousClock.now
-        let retry = start + .milliseconds(milliseconds)
+    let start = ContinuousClock.now
+
+    func backoff(after count: Int, _ fault: FaultSchedule.Fault, number: Int = 7) -> ClientBackoff {
         var backoff = ClientBackoff()
-        for number in 0..<refusals { backoff.note(.refusal, of: "get \(number)", now: start) }
-        let results = [
-            backoff.spares("get 0", now: retry), backoff.spares("create 0", now: retry + .seconds(1)),
-            backoff.spares("create 0", now: retry + .seconds(4)),
-        ]
-        #expect(results == [isSpared, isSpared, false])
-        #expect(backoff.unretried.count == refusals - 1)
+        for _ in 0..<count { _ = backoff.admit(fault, for: "patch a", number: number, now: start) }
+        return backoff
+    }
+
+    @Test(arguments: [(5, 100, [1, 2]), (4, 60000, [1, 2]), (5, 640, [1]), (5, 5120, [Int]())])
+    func sparesFirstRequestsLast(refusals: Int, milliseconds: Int, failing: [Int]) {
+        var backoff = backoff(after: refusals, .refusal)
+        let retry = start + .milliseconds(milliseconds)
+        _ = backoff.admit(nil, for: "patch a", number: 8, now: retry)
+        let failed = [1, 2].filter { backoff.admit(.loss, for: "create b", number: $0, now: retry) != nil }
+        let later = backoff.admit(.loss, for: "create c", number: 2, now: retry + .seconds(6))
+        #expect(failed == failing)
+        #expect(later == .loss)
+    }
+
+    @Test(arguments: [FaultSchedule.Fault.refusal, .loss])
+    func awaitsASilentClient(fault: FaultSchedule.Fault) {
+        var backoff = backoff(after: 5, fault)
+        #expect(backoff.isAwaited(now: start + .seconds(9)))
+        #expect(!backoff.isAwaited(now: start + .seconds(11)))
+        _ = backoff.admit(nil, for: "get b", number: 1, now: start)
+        #expect(!backoff.isAwaited(now: start))
+        #expect(backoff.unretried == (fault == .loss ? [] : ["patch a"]))
+    }
+
+    /// A model of controller-runtime that applies all its objects in each reconcile.
+    @Test(arguments: [(3, 8), (3, 50), (8, 1), (20, 2)], 0..<12)
+    func aLargeOperatorFinishes(size: (kinds: Int, objects: Int), seed: Int) {
+        var schedules = (0..<size.kinds).map { FaultSchedule("patch \($0)", seed: UInt64(seed)) }
+        var (backoff, now, pause, done) = (ClientBackoff(), start, Duration.milliseconds(5), 0)
+        while done < size.kinds * size.objects, now < start + .seconds(60) {
+            let fault = schedules[done % size.kinds].next(.write)
+            switch backoff.admit(fault, for: "\(done)", number: schedules[done % size.kinds].count, now: now) {
+            case nil: (done, now) = (done + 1, now + .milliseconds(5))
+            case .throttling: now += .seconds(1)
+            default: (done, now, pause) = (0, now + pause, pause * 2)
+            }
+        }
+        #expect(done == size.kinds * size.objects)
     }
 }

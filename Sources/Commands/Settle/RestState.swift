@@ -16,6 +16,8 @@ struct RestState {
     var missingLog: String?
     var isListed: Bool = false
     private var repeated: [RepeatedWrite] = []
+    /// Repeated rejections of cluster-scoped objects, which a namespace leaves out.
+    private var rejectedOutside: [String] = []
     private var unretried: [String] = []
     /// When an injected fault last kept a change from a client.
     private var lastWithheld: Duration = .zero
@@ -23,9 +25,11 @@ struct RestState {
     init(ignoring rules: [IgnoreRule]) { changes = ClusterChanges(ignoring: rules) }
 
     mutating func read(log: Value, namespace: String?, now: Duration) {
-        repeated = log.items("repeated").map { RepeatedWrite($0, kinds: kinds, now: now) }
-            .filter { namespace == nil || $0.object.namespace == namespace }
+        let writes: [RepeatedWrite] = log.items("repeated").map { RepeatedWrite($0, kinds: kinds, now: now) }
             .filter { !changes.ignores($0) && !($0.author.isBuiltIn && $0.isRoutine) }
+        repeated = writes.filter { namespace == nil || $0.object.namespace == namespace }
+        rejectedOutside = writes.filter { namespace != nil && $0.object.namespace.isEmpty && !$0.isRoutine }
+            .map { "\($0.object) by \($0.author.name)" }.sorted()
         unretried = log.items("unretried").compactMap(\.asString)
         if let withheld = log.integer("withheld"), withheld <= changes.revision { lastWithheld = now }
     }
@@ -60,6 +64,9 @@ struct RestState {
         if let missingLog { report.unchecked.append("authors, and empty or rejected writes (\(missingLog))") }
         if !isAtRest, now < lastWithheld + quiet {
             report.unchecked.append("reactions to events that --faults withholds")
+        }
+        if !rejectedOutside.isEmpty {
+            report.unchecked.append("rejected writes outside the namespace: \(rejectedOutside.listing(atMost: 5))")
         }
         if !unretried.isEmpty {
             report.unchecked.append("later retries of what --faults has refused: \(unretried.listing(atMost: 5))")

@@ -7,6 +7,7 @@ import os
 import select
 import signal
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterable
 from pathlib import Path
@@ -105,6 +106,8 @@ class Cluster:
                ignore: str | Iterable[str] = ()) -> None:
         """Waits until no object has changed for `seconds`, as `martlet settle` does.
 
+        If something is not checked, or writes were rejected, the report goes to standard error.
+
         Args:
             timeout: By default, a minute or three times `seconds`, whichever is longer.
             ignore: Values of `--ignore`, such as ".status.lastSeen".
@@ -123,6 +126,8 @@ class Cluster:
                               errors="replace")
         if done.returncode:
             raise ClusterError(done.stdout.strip() or done.stderr.strip())
+        if len(done.stdout.splitlines()) > 1:
+            sys.stderr.write(done.stdout)
 
     def bulk(self) -> Client:
         """Returns an administrator's client of the bulk service, which is closed with the cluster."""

@@ -1,30 +1,72 @@
-/// Notices that injected failures have driven up a client's backoff, and then lets one of its reconciles succeed. Pure.
+/// Follows a client's retries after injected failures, and lets a reconcile succeed when they become slow. Pure.
 ///
 /// A controller doubles its pause after each failed reconcile, whichever request has failed. The failures of many
-/// resources would add up to minutes.
+/// requests would add up to minutes.
 struct ClientBackoff {
-    /// With fewer, a slow retry is the client's own pace.
-    private static let failedRequestsMin: Int = 5
-    private static let slowRetry: Duration = .milliseconds(500)
-    private static let sparedTime: Duration = .seconds(3)
-
-    /// When each verb and resource was refused that the client has not requested again.
-    private(set) var unretried: [String: ContinuousClock.Instant] = [:]
-    private var failed: Set<String> = []
-    private var sparedUntil: ContinuousClock.Instant?
-
-    /// Notes a request, and returns whether it must get no fault.
-    mutating func spares(_ request: String, now: ContinuousClock.Instant) -> Bool {
-        if let refused = unretried.removeValue(forKey: request), now - refused >= Self.slowRetry,
-            failed.count >= Self.failedRequestsMin
-        {
-            sparedUntil = now + Self.sparedTime
-        }
-        return sparedUntil.map { now < $0 } ?? false
+    private struct Failure {
+        let fault: FaultSchedule.Fault
+        let time: ContinuousClock.Instant
+        let isInCycle: Bool
     }
 
-    mutating func note(_ fault: FaultSchedule.Fault?, of request: String, now: ContinuousClock.Instant) {
-        if fault == .refusal { unretried[request] = now }
-        if fault == .refusal || fault == .loss { failed.insert(request) }
+    /// How long a client is expected back after a failure.
+    static let returnTime: Duration = .seconds(10)
+    /// With fewer, a slow retry is the client's own pace.
+    private static let failuresMin: Int = 5
+    private static let pendingMax: Int = 200
+    private static let slowRetry: Duration = .milliseconds(500)
+    private static let verySlowRetry: Duration = .seconds(4)
+    private static let sparedTime: ClosedRange<Duration> = .seconds(3) ... .seconds(30)
+
+    /// The failed requests that the client has not sent again.
+    private var pending: [String: Failure] = [:]
+    /// Set while the client is silent after a failure.
+    private var latest: Failure?
+    private var failureCount: Int = 0
+    private var sparedUntil: ContinuousClock.Instant?
+    private var firstSparedUntil: ContinuousClock.Instant?
+
+    /// A write that has lost its response need not be repeated.
+    var unretried: [String] { pending.filter { $0.value.fault != .loss }.map(\.key) }
+
+    /// Returns whether a retry is to be expected.
+    ///
+    /// Random failures never end, so they count only until the client's next request.
+    func isAwaited(now: ContinuousClock.Instant) -> Bool {
+        if let latest, now < latest.time + Self.returnTime, latest.fault != .loss || failureCount >= Self.failuresMin {
+            return true
+        }
+        return pending.values.contains { $0.isInCycle && $0.fault != .loss && now < $0.time + Self.returnTime }
+    }
+
+    /// Notes a request, and returns its fault, or nil if it is spared.
+    ///
+    /// - Parameters:
+    ///   - request: The verb, the resource and the object.
+    ///   - number: From 1, among the requests with that verb and resource.
+    mutating func admit(_ fault: FaultSchedule.Fault?, for request: String, number: Int, now: ContinuousClock.Instant)
+        -> FaultSchedule.Fault?
+    {
+        latest = nil
+        if let failure = pending.removeValue(forKey: request) { noteRetry(after: failure, now: now) }
+        guard let fault else { return nil }
+        if let end = number == 1 ? firstSparedUntil : sparedUntil, now < end { return nil }
+        if pending.count >= Self.pendingMax, let oldest = pending.min(by: { $0.value.time < $1.value.time }) {
+            pending[oldest.key] = nil
+        }
+        latest = Failure(fault: fault, time: now, isInCycle: number <= FaultSchedule.cycleLength)
+        pending[request] = latest
+        if fault != .throttling { failureCount += 1 }
+        return fault
+    }
+
+    private mutating func noteRetry(after failure: Failure, now: ContinuousClock.Instant) {
+        let pause: Duration = now - failure.time
+        guard failure.fault != .throttling, failureCount >= Self.failuresMin, pause >= Self.slowRetry else { return }
+        // After a lost response, the request may be the next change instead of a retry.
+        let isVerySlow: Bool = failure.fault == .refusal && pause >= Self.verySlowRetry
+        let time: Duration = isVerySlow ? min(pause, Self.sparedTime.upperBound) : Self.sparedTime.lowerBound
+        sparedUntil = max(sparedUntil ?? now, now + time)
+        if isVerySlow { firstSparedUntil = sparedUntil }
     }
 }

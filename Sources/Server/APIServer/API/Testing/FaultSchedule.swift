@@ -18,7 +18,7 @@ struct FaultSchedule {
 
     private var state: UInt64
     private var start: Int = 0
-    private var count: Int = 0
+    private(set) var count: Int = 0
     private var failuresInARow: Int = 0
 
     /// - Parameter name: The verb and the resource. It shuffles the seeds, so that not all requests fail together.

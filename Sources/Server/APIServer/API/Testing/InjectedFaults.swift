@@ -28,23 +28,26 @@ public final class InjectedFaults: Sendable {
     private struct State {
         var schedules: [Series: FaultSchedule] = [:]
         var backoffs: [ClientName: ClientBackoff] = [:]
+        /// The numbers of the requests that were spared a fault of their cycle, by verb and resource.
+        var spared: [String: Set<Int>] = [:]
         var usedPrefixes: Set<String> = []
         var counts: [Counter: Int] = [:]
         var matched: Set<ClientName> = []
         var others: Set<ClientName> = []
         /// The first revision of each group of events that is being held back.
         var held: [Revision] = []
-        /// The clients that have to list, watch or repeat a request, and the first revision that they lack.
+        /// The clients that have to list or watch again, and the first revision that they lack.
         var interrupted: [Series: (revision: Revision, deadline: ContinuousClock.Instant)] = [:]
     }
 
     /// Ends the User-Agent of `martlet settle`, which only observes a test, often as the same user.
     public static let observerSuffix: String = " (settle)"
     private static let namedClientsMax: Int = 20
+    private static let namedRequestsMax: Int = 20
     private static let seriesMax: Int = 100_000
     private static let hidingTime: Duration = .seconds(3)
-    /// How long a client is expected back after a refusal, and after an expiry.
-    private static let returnTimes: (refusal: Duration, expiry: Duration) = (.seconds(10), .seconds(30))
+    /// How long a client is expected back after an expiry.
+    private static let relistTime: Duration = .seconds(30)
 
     private let prefixes: [String]
     private let seed: UInt64
@@ -76,19 +79,29 @@ public final class InjectedFaults: Sendable {
         }
         let parts: [String] = Counter.allCases.map { "\($0.rawValue) \(now.counts[$0] ?? 0)" }
         return "faults: \(now.counts.values.reduce(0, +)) with seed \(seed) for \(names): "
-            + parts.joined(separator: ", ") + unused.joined()
+            + parts.joined(separator: ", ") + unused.joined() + Self.note(onSpared: now.spared)
+    }
+
+    private static func note(onSpared spared: [String: Set<Int>]) -> String {
+        guard !spared.isEmpty else { return "" }
+        let names: [String] = spared.flatMap { kind, numbers in numbers.map { ($0, kind) } }.sorted { $0 < $1 }
+            .map { "\($1) #\($0)" }
+        let rest: Int = names.count - namedRequestsMax
+        return "; not checked, so that a backoff could end: " + names.prefix(namedRequestsMax).joined(separator: ", ")
+            + (rest > 0 ? " and \(rest) more" : "")
     }
 
     /// The refused requests that their clients have not sent again.
     var unretried: [String] {
         state.withLock { state in
-            state.backoffs.flatMap { client, backoff in backoff.unretried.keys.map { "\($0) by \(client)" } }
+            state.backoffs.flatMap { client, backoff in backoff.unretried.map { "\($0) by \(client)" } }
         }
     }
 
     /// The oldest change that a client has not seen yet because of a fault.
     var oldestWithheld: Revision? {
         state.withLock { state in
+            if state.backoffs.values.contains(where: { $0.isAwaited(now: .now) }) { return Revision.none }
             state.interrupted = state.interrupted.filter { $0.value.deadline > .now }
             return (state.held + state.interrupted.values.map(\.revision)).min()
         }
@@ -103,9 +116,10 @@ public final class InjectedFaults: Sendable {
         let target: RequestTarget = request.target
         let cache = Series(client: ClientName(of: request), name: target.resourceWithGroup)
         let kind: String = "\(target.verb) \(cache.name)\(target.subresource.map { "/\($0)" } ?? "")"
-        guard let (fault, dice) = choose(for: operation, kind, cache) else { return nil }
         let object: String = [operation.namespace, target.name].compactMap { $0 }.joined(separator: "/")
-        let what: String = "\(kind)\(object.isEmpty ? "" : " \(object)") by \(request.caller.name)"
+        let action: String = object.isEmpty ? kind : "\(kind) \(object)"
+        guard let (fault, dice) = choose(for: operation, kind: kind, action: action, cache) else { return nil }
+        let what: String = "\(action) by \(request.caller.name)"
         let report: Report = { [self] counter, text in
             count(counter)
             log("\(what) (\(agent.prefix(80))): \(text)")
@@ -153,33 +167,41 @@ public final class InjectedFaults: Sendable {
     }
 
     /// - Returns: The fault, and a random number below 1,000 for its details.
-    private func choose(for operation: Operation, _ kind: String, _ cache: Series) -> (FaultSchedule.Fault, Int)? {
+    private func choose(for operation: Operation, kind: String, action: String, _ cache: Series)
+        -> (FaultSchedule.Fault, Int)?
+    {
         // The operations of an atomic batch are only committed together, later.
         let isWrite: Bool = operation.verb.isChange && operation.batch == nil
         let series = Series(client: cache.client, name: kind)
-        let awaited: Series = operation.verb == .list || operation.verb == .watch ? cache : series
         return state.withLock { state -> (FaultSchedule.Fault, Int)? in
             if state.schedules.count >= Self.seriesMax { (state.schedules, state.backoffs) = ([:], [:]) }
-            // An informer has a backoff of its own.
-            if awaited == series, state.backoffs[series.client, default: ClientBackoff()].spares(kind, now: .now) {
-                state.interrupted[awaited] = nil
-                return nil
-            }
             var schedule: FaultSchedule = state.schedules[series] ?? FaultSchedule(kind, seed: seed)
-            let fault: FaultSchedule.Fault? = schedule.next(
+            var fault: FaultSchedule.Fault? = schedule.next(
                 operation.verb == .watch ? .watch : isWrite ? .write : .read)
             let dice: Int = schedule.random(below: 1000)
             state.schedules[series] = schedule
-            if awaited == series { state.backoffs[series.client]?.note(fault, of: kind, now: .now) }
-            if fault != .throttling, fault != .refusal {
-                state.interrupted[awaited] = nil
-            } else if schedule.isInCycle {
-                // Later refusals never end, so a cluster that waited for them would never be at rest.
-                let deadline: ContinuousClock.Instant = .now + Self.returnTimes.refusal
-                let earlier: ContinuousClock.Instant = state.interrupted[awaited]?.deadline ?? deadline
-                state.interrupted[awaited] = (Revision.none, max(earlier, deadline))
+            // Informers, leader election and Events have backoffs of their own.
+            if operation.verb == .list || operation.verb == .watch {
+                Self.noteListing(of: cache, fault, isInCycle: schedule.isInCycle, in: &state)
+            } else if !WriteLog.ignored.contains(cache.name) {
+                let isPromised: Bool = fault != nil && schedule.isInCycle
+                fault = state.backoffs[series.client, default: ClientBackoff()]
+                    .admit(fault, for: action, number: schedule.count, now: .now)
+                if isPromised, fault == nil { state.spared[kind, default: []].insert(schedule.count) }
             }
             return fault.map { ($0, dice) }
+        }
+    }
+
+    private static func noteListing(
+        of cache: Series, _ fault: FaultSchedule.Fault?, isInCycle: Bool, in state: inout State
+    ) {
+        if fault?.failsRequest != true {
+            state.interrupted[cache] = nil
+        } else if isInCycle {
+            // Later refusals never end, so a cluster that waited for them would never be at rest.
+            let deadline: ContinuousClock.Instant = .now + ClientBackoff.returnTime
+            state.interrupted[cache] = (Revision.none, max(state.interrupted[cache]?.deadline ?? deadline, deadline))
         }
     }
 
@@ -224,7 +246,7 @@ public final class InjectedFaults: Sendable {
             isExpired.set()
             report(.expired, "hides the events from resourceVersion \(first.revision) on, and expires with 410")
             await hold(first.revision, for: Self.hidingTime)
-            state.withLock { $0.interrupted[cache] = (first.revision, .now + Self.returnTimes.expiry) }
+            state.withLock { $0.interrupted[cache] = (first.revision, .now + Self.relistTime) }
             return [.error(.expired("too old resource version"))]
         }
     }

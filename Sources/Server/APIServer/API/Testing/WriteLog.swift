@@ -59,7 +59,7 @@ public final class WriteLog: Sendable {
     private static let authorsMax: Int = 100_000
     private static let streaksMax: Int = 10_000
     private static let messageCharactersMax: Int = 400
-    private static let ignored: Set<String> = ["events", "events.events.k8s.io", "leases.coordination.k8s.io"]
+    static let ignored: Set<String> = ["events", "events.events.k8s.io", "leases.coordination.k8s.io"]
 
     private let state: Mutex<State> = Mutex(State())
 
