@@ -121,6 +121,25 @@ struct CertificateTests {
         }
     }
 
+    @Test("Files and bundles skip the same blocks")
+    func skippedBlocks() throws {
+        let good = String(decoding: try Self.makeCA().certificate.pem(), as: UTF8.self)
+        let lines = good.split(separator: "\n").map(String.init)
+        let spaced = lines.joined(separator: "\r\n\n") + "\n"
+        let withHeaders = ([lines[0], "A: b", ""] + lines.dropFirst() + [""]).joined(separator: "\n")
+        let glued = lines.joined(separator: "\n") + good
+        let cases: [(String, Int, [Int])] = [
+            (spaced, 2, []), (withHeaders, 1, [1]), (glued, 1, [1, lines.count]), ("\(good.prefix(99))\n", 1, [1]),
+            (" \(good)", 1, [1]),
+        ]
+        for (text, count, skipped) in cases {
+            let pem = Array((text + good).utf8)
+            #expect(try Certificate.all(pem: pem).count == count)
+            #expect(Certificate.readable(inBundle: pem).count == count)
+            #expect(Certificate.skippedLines(in: pem) == skipped)
+        }
+    }
+
     @Test("Damaged PEM is an error, never a trap")
     func damagedPEM() throws {
         let pem = try Self.makeCA().certificate.pem()

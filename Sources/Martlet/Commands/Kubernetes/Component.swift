@@ -135,9 +135,7 @@ final class Component: Sendable {
     static func identity(_ name: String, _ flags: ComponentFlags) throws -> TLSConfiguration {
         let authorities: [UInt8] =
             try flags.clientCaFile.map { path in
-                try SettingFile.read(path, "--client-ca-file") { (pem) throws(PKIError) in
-                    _ = try Certificate.all(pem: pem)
-                }
+                try SettingFile.readAuthorities(path, "--client-ca-file", mayBeEmpty: true)
             } ?? []
         let (certificate, key): ([UInt8], [UInt8]) = try servingPair(name, flags)
         return TLSConfiguration(

@@ -66,10 +66,8 @@ struct ControllerManagerProgram: AsyncParsableCommand {
             }
         }
         if let rootCaFile {
-            let certificates = try SettingFile.read(rootCaFile, "--root-ca-file") {
-                (pem) throws(PKIError) in _ = try Certificate.all(pem: pem)
-            }
-            settings.rootCertificates = String(decoding: Certificate.withoutKeys(certificates), as: UTF8.self)
+            let certificates = try SettingFile.readAuthorities(rootCaFile, "--root-ca-file", mayBeEmpty: true)
+            settings.rootCertificates = String(decoding: certificates, as: UTF8.self)
         }
         settings.applyDefaults = { ObjectRules.applyDefaults(to: &$0) }
         settings.certificateAuthority = try signing.authority()

@@ -7,6 +7,9 @@ import Wire
 
 /// Verifies the certificates in this machine's kubeconfigs, as Martlet's API server and components would.
 struct CertificateCheck {
+    /// A component's kubeconfig, and its `--master`.
+    typealias Connection = (path: String, server: String?)
+
     private static let kubeconfigSuffixes: [String] = [".conf", "kubeconfig"]
     private static let kubeletKubeconfig: String = "/var/lib/kubelet/kubeconfig"
 
@@ -17,13 +20,14 @@ struct CertificateCheck {
 
     /// - Parameters:
     ///   - components: The kubeconfigs of the controller manager and the scheduler.
-    ///   - manifests: Installers keep their other kubeconfigs beside this directory.
-    init(server: TLSConfiguration, components: [String], manifests: String) {
+    ///   - manifests: Installers keep their other kubeconfigs in this directory's parent.
+    init(server: TLSConfiguration, components: [Connection], manifests: String) {
         self.server = server
         var seen: Set<String> = []
-        let paths: [String] = components + otherKubeconfigs(in: Files.directory(of: Files.resolved(manifests)))
+        let paths: [String] =
+            components.map(\.path) + otherKubeconfigs(in: Files.directory(of: Files.resolved(manifests)))
         for path in paths where seen.insert(Files.resolved(path)).inserted {
-            do { try check(path, isOfComponent: components.contains(path)) } catch {
+            do { try check(path, component: components.first { $0.path == path }) } catch {
                 findings.append(Finding(.isNotChecked, path, "cannot be read as a kubeconfig: \(error)"))
             }
         }
@@ -49,10 +53,11 @@ struct CertificateCheck {
         return usual.filter(Files.isFile) + (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
     }
 
-    private mutating func check(_ path: String, isOfComponent: Bool) throws {
+    private mutating func check(_ path: String, component: Connection?) throws {
+        let isOfComponent: Bool = component != nil
         let file = try KubernetesFile(Files.read(path), at: path, .takesLastKey)
         guard case .map(let root) = file.value, case .list(let contexts)? = root["contexts"] else {
-            return try check(Kubeconfig(path: path), at: path, isOfComponent: isOfComponent)
+            return try check(Kubeconfig(path: path, server: component?.server), at: path, isOfComponent: isOfComponent)
         }
         var current: String = ""
         if case .string(let name)? = root["current-context"] { current = name }
@@ -61,7 +66,10 @@ struct CertificateCheck {
             if case .string(let text)? = context["name"] { name = text }
             let place: String = name == current ? path : "\(path) (context \(name))"
             do {
-                let config = try Kubeconfig.load(path: path, context: name, environment: [:])
+                let config: Kubeconfig =
+                    try isOfComponent && name == current
+                    ? Kubeconfig(path: path, server: component?.server)
+                    : Kubeconfig.load(path: path, context: name, environment: [:])
                 try check(config, at: place, isOfComponent: isOfComponent && name == current)
             } catch { findings.append(Finding(.isNotChecked, place, "cannot be read as a kubeconfig: \(error)")) }
         }
@@ -79,12 +87,15 @@ struct CertificateCheck {
             )
         }
         guard !presented.isEmpty else { return }
+        let proxies = CertificatePool(try Certificate.all(pem: server.proxyCAsPEM))
         let clients = CertificatePool(try Certificate.all(pem: server.clientCAsPEM))
         do throws(ChainProblem) {
             try clients.verify(presented, for: .client, nowSeconds: nowSeconds)
             verified.append(path)
         } catch {
-            if !isOfComponent, error == .unknownAuthority, serverProblem == .unknownAuthority {
+            if !isOfComponent, (try? proxies.verify(presented, for: .client, nowSeconds: nowSeconds)) != nil {
+                findings.append(Finding(.isNotChecked, path, "has a front proxy's certificate, which names no user"))
+            } else if !isOfComponent, error == .unknownAuthority, serverProblem == .unknownAuthority {
                 findings.append(Finding(.isNotChecked, path, "shares no CA with this server, and may be another's"))
             } else if !isOfComponent, error == .expired {
                 findings.append(

@@ -20,7 +20,7 @@ struct ManifestCheck {
     private var serverTLS: TLSConfiguration?
     private var components: Set<KubernetesFlag.Component> = []
     /// Those of the controller manager and the scheduler.
-    private var kubeconfigs: [String] = []
+    private var kubeconfigs: [CertificateCheck.Connection] = []
 
     init(directory: String) throws {
         let names: [String]
@@ -202,7 +202,7 @@ struct ManifestCheck {
         var seen: Set<String> = []
         for case (let flag, let path?, let server) in files where seen.insert(path).inserted {
             attempt(component, flag: flag) { try Kubeconfig(path: path, server: server).tls?.check() }
-            kubeconfigs.append(path)
+            kubeconfigs.append((path, server))
         }
     }
 

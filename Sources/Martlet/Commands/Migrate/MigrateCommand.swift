@@ -19,8 +19,8 @@ struct MigrateCommand: ParsableCommand {
 
                     martlet migrate check --manifests /etc/kubernetes/manifests
 
-                This reads the manifests' files and etcd, and verifies the certificates in the kubeconfigs beside \
-                that directory, in ~/.kube/config and in KUBECONFIG. On other machines, specify etcd or a snapshot:
+                This reads the manifests' files and etcd, and verifies the certificates in the kubeconfigs in \
+                their parent directory, in ~/.kube/config and in KUBECONFIG. On other machines, specify etcd or a snapshot:
 
                     martlet migrate check --etcd-snapshot backup.db \\
                         --encryption-provider-config keys.yaml

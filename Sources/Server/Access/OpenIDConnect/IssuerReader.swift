@@ -57,7 +57,7 @@ struct IssuerReader {
             issuer.authoritiesPEM = Array(pem.utf8)
             do throws(PKIError) {
                 // There must be at least one certificate, and none may be damaged.
-                _ = (try Certificate(pem: issuer.authoritiesPEM), try Certificate.all(pem: issuer.authoritiesPEM))
+                _ = try Certificate(pem: issuer.authoritiesPEM)
             } catch { invalid(map.path("certificateAuthority"), "<omitted>", "\(error)") }
         }
         if let selector = try map.text("egressSelectorType"), !selector.isEmpty {

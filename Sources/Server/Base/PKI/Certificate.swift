@@ -36,7 +36,7 @@ public struct Certificate: Sendable {
 
     /// Returns the certificates in a bundle of servers' CAs. As in Go, damaged ones are skipped.
     package static func readable(inBundle pem: [UInt8]) -> [Certificate] {
-        PEMBlock.certificates(inBundle: pem).compactMap { (der: [UInt8]) -> Certificate? in
+        PEMBlock.certificates(in: pem).found.compactMap { (der: [UInt8]) -> Certificate? in
             // OpenSSL ignores bytes after a certificate.
             guard (try? DERElement(parsing: der[...])) != nil else { return nil }
             return try? Certificate(der: der)
@@ -58,14 +58,20 @@ public struct Certificate: Sendable {
     /// - Parameter store: An `X509_STORE *`.
     package func add(to store: OpaquePointer?) { unsafe X509_STORE_add_cert(store, handle.raw) }
 
-    /// Parses every certificate of a PEM text, in order.
-    public static func all(pem: [UInt8]) throws(PKIError) -> [Certificate] {
-        var found: [Certificate] = []
-        for block in try PEMBlock.all(in: pem) where block.label == "CERTIFICATE" {
-            found.append(try Certificate(der: block.der))
-        }
-        return found
+    /// - Parameter body: Gets an `X509 *`.
+    package func withRaw(_ body: (OpaquePointer) -> Bool) -> Bool {
+        withExtendedLifetime(handle) { unsafe body(handle.raw) }
     }
+
+    /// Parses every certificate of a PEM text, in order. As in Go, a block that is not valid PEM is skipped.
+    public static func all(pem: [UInt8]) throws(PKIError) -> [Certificate] {
+        let blocks: [[UInt8]] = PEMBlock.certificates(in: pem).found
+        guard blocks.count <= PEMBlock.countMax else { throw .unreadable("too many PEM blocks") }
+        return try blocks.map { (der) throws(PKIError) in try Certificate(der: der) }
+    }
+
+    /// Returns the lines in which the blocks begin that ``all(pem:)`` skips.
+    package static func skippedLines(in pem: [UInt8]) -> [Int] { PEMBlock.certificates(in: pem).skippedLines }
 
     public func der() throws(PKIError) -> [UInt8] {
         try unsafe bytesWritten("certificate") { unsafe i2d_X509_bio($0, handle.raw) }

@@ -20,30 +20,36 @@ struct PEMBlock {
         return blocks
     }
 
-    /// Returns the contents of the certificate blocks that Go's encoding/pem finds, except those with headers.
+    /// Returns the contents of the certificate blocks that Go's encoding/pem finds, except those with headers, and the
+    /// lines in which the others begin. All certificates are read this way.
     ///
-    /// Like OpenSSL, which reads the same files, it also takes a byte order mark and the old label.
-    static func certificates(inBundle pem: [UInt8]) -> [[UInt8]] {
+    /// For compatibility, it also takes a byte order mark and the old label.
+    static func certificates(in pem: [UInt8]) -> (found: [[UInt8]], skippedLines: [Int]) {
+        let labels: [String] = ["CERTIFICATE", "X509 CERTIFICATE"]
+        let markers: [(begin: [UInt8], end: [UInt8])] = labels.map {
+            (Array("-----BEGIN \($0)-----".utf8), Array("-----END \($0)-----".utf8))
+        }
         var found: [[UInt8]] = []
-        var body: [UInt8]?
-        for var line in pem.split(separator: 0x0a) {
+        var skippedLines: [Int] = []
+        var body: [UInt8] = []
+        var end: [UInt8]?
+        for (index, var line) in pem.split(separator: 0x0a, omittingEmptySubsequences: false).enumerated() {
             if line.starts(with: [0xef, 0xbb, 0xbf]) { line.removeFirst(3) }
             if line.last == 0x0d { line.removeLast() }
             while line.last == 0x20 || line.last == 0x09 { line.removeLast() }
-            if ["-----BEGIN CERTIFICATE-----", "-----BEGIN X509 CERTIFICATE-----"].contains(where: {
-                line.elementsEqual($0.utf8)
-            }) {
-                body = []
-            } else if ["-----END CERTIFICATE-----", "-----END X509 CERTIFICATE-----"].contains(where: {
-                line.elementsEqual($0.utf8)
-            }) {
-                if let der = body.flatMap(decoded) { found.append(der) }
-                body = nil
-            } else {
-                body?.append(contentsOf: line.filter { !" \t\r".utf8.contains($0) })
+            if let marker = markers.first(where: { line.suffix($0.begin.count).elementsEqual($0.begin) }) {
+                skippedLines.append(index + 1)
+                (body, end) = ([], line.count == marker.begin.count ? marker.end : nil)
+            } else if end?.elementsEqual(line) == true {
+                end = nil
+                guard let der = decoded(base64: body) else { continue }
+                found.append(der)
+                skippedLines.removeLast()
+            } else if end != nil {
+                body += line.filter { $0 != 0x20 && $0 != 0x09 && $0 != 0x0d }
             }
         }
-        return found
+        return (found, skippedLines)
     }
 
     private static func decoded(base64 text: [UInt8]) -> [UInt8]? {

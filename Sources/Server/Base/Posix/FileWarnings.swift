@@ -36,7 +36,7 @@ package final class FileWarnings: Sendable {
     }
 
     /// Forgets the warnings about a file, before it is read again.
-    private func reset(_ path: String) {
+    package func reset(_ path: String) {
         let file: String = Files.absolute(path)
         state.withLock { $0.current.removeAll { $0.file == file } }
     }

@@ -101,23 +101,34 @@ package enum SettingFile {
         guard let own = found.certificate, let ownKey = found.key, own.belongs(to: ownKey) else {
             throw SettingError(key.flag, "is not the key of \(certificate.flag)")
         }
+        warnOfSkippedCertificates(in: certificatePEM, at: certificate.path)
         return (certificatePEM, keyPEM)
     }
 
     /// Returns the certificates of CAs, without the private keys that their file may have too.
-    package static func readAuthorities(_ path: String, _ flag: String) throws(SettingError) -> [UInt8] {
-        var rewritten: [UInt8]?
+    ///
+    /// - Parameter mayBeEmpty: Whether a file without any certificate block is accepted.
+    package static func readAuthorities(_ path: String, _ flag: String, mayBeEmpty: Bool = false) throws(SettingError)
+        -> [UInt8]
+    {
         let pem: [UInt8] = try read(path, flag) { (pem) throws(PKIError) in
-            let usable: [Certificate] = Certificate.readable(inBundle: pem)
-            let blockCount: Int = pem.indices.count { pem[$0...].starts(with: "-----BEGIN CERTIFICATE".utf8) }
-            // Go reads blocks with blank lines, and OpenSSL does not.
-            guard blockCount > 0, usable.count == blockCount, (try? Certificate.all(pem: pem)) == nil else {
-                _ = try (Certificate(pem: pem), Certificate.all(pem: Certificate.withoutKeys(pem)))
-                return
+            guard try Certificate.all(pem: pem).isEmpty else { return }
+            if let line = Certificate.skippedLines(in: pem).first {
+                throw .unreadable("no PEM certificate: the block in line \(line) is damaged or has headers")
             }
-            rewritten = try usable.map { (one) throws(PKIError) in try one.pem() }.flatMap { $0 }
+            guard mayBeEmpty else { throw .unreadable("no PEM certificate") }
         }
-        return rewritten ?? Certificate.withoutKeys(pem)
+        warnOfSkippedCertificates(in: pem, at: path)
+        return Certificate.withoutKeys(pem)
+    }
+
+    private static func warnOfSkippedCertificates(in pem: [UInt8], at path: String) {
+        FileWarnings.shared.reset(path)
+        for line in Certificate.skippedLines(in: pem) {
+            FileWarnings.shared.add(
+                "this certificate is skipped, because it is damaged or has headers: repair or remove it", line: line,
+                in: path)
+        }
     }
 
     /// Returns a key that signs service account tokens.

@@ -17,9 +17,9 @@ final class ClientVerifier: Sendable {
     /// Verifies the certificates of front proxies; nil if there are none.
     private let proxies: ClientVerifier?
 
-    init(_ authorities: CertificateList, proxies: ClientVerifier? = nil) {
+    init(_ authorities: [Certificate], proxies: ClientVerifier? = nil) {
         self.proxies = proxies
-        pool = CertificatePool(unsafe authorities.raw.map { unsafe Certificate(sharing: $0) })
+        pool = CertificatePool(authorities)
     }
 
     /// Verifies `certificate` as a client certificate.

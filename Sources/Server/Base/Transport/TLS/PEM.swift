@@ -1,28 +1,13 @@
 internal import COpenSSL
+import PKI
 
-/// The certificates of a PEM text. Frees them exactly once.
-@safe final class CertificateList {
-    private(set) var raw: [OpaquePointer] = unsafe []
-
+extension [Certificate] {
     /// - Throws: ``TLSError/unusableIdentity(_:)`` if there is no certificate, or one is damaged.
     init(pem: [UInt8], called name: String) throws(TLSError) {
-        guard let bio = unsafe memoryBIO(pem) else { throw .unusableIdentity("\(name): no memory") }
-        defer { unsafe BIO_free(bio) }
-        while let certificate = unsafe PEM_read_bio_X509(bio, nil, nil, nil) {
-            unsafe raw.append(certificate)
+        do throws(PKIError) { self = try Certificate.all(pem: pem) } catch {
+            throw .unusableIdentity("\(name): \(error)")
         }
-        let code = ERR_peek_last_error()
-        let isAtEnd = Int(code & 0x7f_ffff) == Int(PEM_R_NO_START_LINE)
-        let reason = popOpenSSLError()
-        guard unsafe !raw.isEmpty, isAtEnd else {
-            throw .unusableIdentity("\(name): no usable PEM certificate: \(reason)")
-        }
-    }
-
-    deinit {
-        // The formatter would join `unsafe` and the name.
-        // swift-format-ignore
-        for unsafe certificate in unsafe raw { unsafe X509_free(certificate) }
+        guard !isEmpty else { throw .unusableIdentity("\(name): no usable PEM certificate") }
     }
 }
 

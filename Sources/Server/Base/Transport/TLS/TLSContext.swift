@@ -85,24 +85,11 @@ import PKI
             keyPEM: configuration.privateKeyPEM)
         unsafe martlet_ssl_ctx_no_resumption(context.raw)
         if !configuration.clientCAsPEM.isEmpty {
-            let authorities = try CertificateList(
-                pem: configuration.clientCAsPEM,
-                called: "client CA")
-            // The formatter would join `unsafe` and the name.
-            // swift-format-ignore
-            for unsafe authority in unsafe authorities.raw {
-                unsafe SSL_CTX_add_client_CA(context.raw, authority)
-            }
+            let authorities = try context.announce(configuration.clientCAsPEM, called: "client CA")
             unsafe martlet_ssl_ctx_ask_for_certificate(context.raw)
             var proxies: ClientVerifier?
             if !configuration.proxyCAsPEM.isEmpty {
-                let authorities = try CertificateList(pem: configuration.proxyCAsPEM, called: "front proxies' CA")
-                // The formatter would join `unsafe` and the name.
-                // swift-format-ignore
-                for unsafe authority in unsafe authorities.raw {
-                    unsafe SSL_CTX_add_client_CA(context.raw, authority)
-                }
-                proxies = ClientVerifier(authorities)
+                proxies = ClientVerifier(try context.announce(configuration.proxyCAsPEM, called: "front proxies' CA"))
             }
             context.clientVerifier = ClientVerifier(authorities, proxies: proxies)
         }
@@ -165,6 +152,16 @@ import PKI
         return context
     }
 
+    /// Names CAs in the request for a client's certificate, and returns them.
+    private func announce(_ pem: [UInt8], called name: String) throws(TLSError) -> [Certificate] {
+        let authorities = try [Certificate](pem: pem, called: name)
+        for authority in authorities {
+            let isAdded: Bool = unsafe authority.withRaw { unsafe SSL_CTX_add_client_CA(raw, $0) == 1 }
+            guard isAdded else { throw .unusableIdentity("\(name): \(popOpenSSLError())") }
+        }
+        return authorities
+    }
+
     private func setALPN(_ name: String) throws(TLSError) {
         ERR_clear_error()
         let list = [UInt8(name.utf8.count)] + name.utf8
@@ -175,14 +172,10 @@ import PKI
     }
 
     private func useIdentity(chainPEM: [UInt8], keyPEM: [UInt8]) throws(TLSError) {
-        let chain = try CertificateList(pem: chainPEM, called: "certificate")
-        // The formatter would join `unsafe` and the name.
-        // swift-format-ignore
-        for unsafe (index, certificate) in unsafe chain.raw.enumerated() {
-            let isAccepted =
-                unsafe index == 0
-                ? SSL_CTX_use_certificate(raw, certificate) == 1
-                : martlet_ssl_ctx_add_chain(raw, certificate) == 1
+        for (index, certificate) in try [Certificate](pem: chainPEM, called: "certificate").enumerated() {
+            let isAccepted: Bool = unsafe certificate.withRaw { own in
+                unsafe index == 0 ? SSL_CTX_use_certificate(raw, own) == 1 : martlet_ssl_ctx_add_chain(raw, own) == 1
+            }
             guard isAccepted else { throw .unusableIdentity("certificate: \(popOpenSSLError())") }
         }
         guard let bio = unsafe memoryBIO(keyPEM) else {

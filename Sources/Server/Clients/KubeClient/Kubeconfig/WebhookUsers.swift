@@ -63,7 +63,7 @@ public final class WebhookUsers: Sendable {
     public var withheld: String? {
         guard let current, entries["*"] == nil else { return nil }
         return "the user \"\(current.user)\" of current-context is sent only to hosts that this file names: "
-            + "name it \"*\" if all webhooks need it"
+            + "name it \"*\" if all webhooks need it, or else remove current-context"
     }
 
     /// Returns nil if the file has no user for a webhook.
