@@ -1,5 +1,6 @@
 @testable import APIClient
 import Kubernetes
+import SeededRandomness
 import Testing
 import Wire
 
@@ -111,18 +112,35 @@ struct ObjectCacheTests {
         init(_ object: Message, _ stored: StoredObject) { text = object.objectMeta.labels["app"] ?? "" }
     }
 
-    @Test("has a digest of each object as it is now")
+    @Test("has the digests and index values of each object as it is now, whenever it was first read")
     func digests() throws {
+        var random = SeededRandom(seed: Seeds.one(1))
         var cache = ObjectCache()
-        cache.add(.namespace)
-        _ = try cache.put(pod("a", at: 1))
-        cache.add(Label.self)
-        _ = try cache.put(pod("b", at: 2))
-        _ = try cache.put(pod("a", at: 3, label: "db"))
-        #expect(Set(cache.digests(Label.self, .namespace, "default").map(\.text)) == ["web", "db"])
-        _ = try cache.remove(pod("b", at: 4))
-        #expect(cache.digests(Label.self, .namespace, "default").map(\.text) == ["db"])
-        #expect(cache.digest(Label.self, ObjectKey(namespace: "default", name: "a"))?.text == "db")
+        let index = ObjectIndex("app", reading: .labels, values: Self.app.values)
+        cache.add(index)
+        var labels: [String: String] = [:]
+        for revision in UInt64(1)...1000 {
+            let name = "\(Int.random(in: 0..<12, using: &random))"
+            let label = "\(Int.random(in: 0..<4, using: &random))"
+            let object = pod(name, at: revision, label: label)
+            if revision == 5 { cache.add(Label.self) }
+            switch revision < 5 ? 3 : Int.random(in: 0..<6, using: &random) {
+            case 0:
+                let found = cache.digests(Label.self, index, label).map(\.text)
+                #expect(found == labels.values.filter { $0 == label })
+            case 1:
+                let found = cache.digest(Label.self, ObjectKey(namespace: "default", name: name))?.text
+                #expect(found == labels[name])
+            case 2:
+                let values = try cache.remove(object).map { cache.values(of: $0, inIndexAt: 0) }
+                let expected = labels.removeValue(forKey: name).map { _ in [label] }
+                #expect(values == expected)
+            default:
+                let values = try cache.put(object).map { Set(cache.values(of: $0, inIndexAt: 0)) }
+                let expected: Set = [labels.updateValue(label, forKey: name) ?? label, label]
+                #expect(values == expected)
+            }
+        }
     }
 
     @Test("drops managed fields, of trees and of bytes")

@@ -261,11 +261,11 @@ extension Informer {
     @inline(__always)
     private func read<Found: Sendable>(
         _ subject: (borrowing ObjectCache) -> Reads.Subject, count: (Found) -> Int,
-        where selects: Readers.Selects? = nil, _ find: (borrowing ObjectCache) -> Found
+        where selects: Readers.Selects? = nil, _ find: (inout ObjectCache) -> Found
     ) -> Found {
         let reads: Reads? = Reads.current
         return state.withLock { state in
-            let found: Found = find(state.cache)
+            let found: Found = find(&state.cache)
             guard let reads else { return found }
             let subject: Reads.Subject = subject(state.cache)
             switch reads.record(subject, of: self, objectCount: count(found), isSelective: selects != nil) {

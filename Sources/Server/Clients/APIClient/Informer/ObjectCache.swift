@@ -20,28 +20,38 @@ struct ObjectCache: Sendable {
         let index: ObjectIndex
         let filter: FilterSet
         var slots: [String: Set<Slot>] = [:]
+        /// The values of both states in the latest change, if it had to compute them.
+        var latest: [String]?
 
         private func values(_ version: Version) -> [String] {
             version.filters.contains(filter) ? index.values(version.tree) : []
         }
 
         mutating func insert(_ version: Version, _ slot: Slot) {
-            for value in values(version) { slots[value, default: []].insert(slot) }
+            let added: [String] = values(version)
+            latest = added
+            for value in added { slots[value, default: []].insert(slot) }
         }
 
         mutating func move(_ slot: Slot, from old: Version, to new: Version, changed: ObjectFields) {
             let passes: Bool = new.filters.contains(filter)
             if passes == old.filters.contains(filter), !passes || index.inputs?.isDisjoint(with: changed) == true {
                 assert(Set(values(old)) == Set(values(new)), "\(index.name) lacks an input")
+                latest = nil
                 return
             }
             let (before, after) = (values(old), values(new))
+            latest = after
             guard before != after else { return }
+            latest = before + after
             remove(before, slot)
             for value in after { slots[value, default: []].insert(slot) }
         }
 
-        mutating func remove(_ version: Version, _ slot: Slot) { remove(values(version), slot) }
+        mutating func remove(_ version: Version, _ slot: Slot) {
+            latest = nil
+            remove(values(version), slot)
+        }
 
         private mutating func remove(_ values: [String], _ slot: Slot) {
             for value in values {
@@ -92,14 +102,10 @@ struct ObjectCache: Sendable {
         return member
     }
 
-    /// Adds digests of a type, also of the existing objects.
+    /// Adds digests of a type. An object gets one when it is first read.
     mutating func add<Digest: ObjectDigest>(_ digest: Digest.Type) {
         guard !digests.contains(where: { $0 is Digests<Digest> }) else { return }
-        var column = Digests<Digest>()
-        for slot in byKey.values {
-            if let object = slots[Int(slot)] { column.insert(slot, object.knownTree, object) }
-        }
-        digests.append(column)
+        digests.append(Digests<Digest>())
         inputs = inputs.union(Digest.keptFields)
     }
 
@@ -126,12 +132,26 @@ struct ObjectCache: Sendable {
     }
 
     /// The digests of the objects with `value`, in no particular order.
-    func digests<Digest: ObjectDigest>(_ type: Digest.Type, _ index: ObjectIndex, _ value: String) -> [Digest] {
-        column(type).all(in: slots(index, value))
+    mutating func digests<Digest: ObjectDigest>(_ type: Digest.Type, _ index: ObjectIndex, _ value: String) -> [Digest]
+    {
+        let wanted: Set<Slot> = slots(index, value)
+        var absent: [Slot] = []
+        var found: [Digest] = column(type).all(in: wanted, absent: &absent)
+        for slot in absent { if let digest = makeDigest(type, slot) { found.append(digest) } }
+        return found
     }
 
-    func digest<Digest: ObjectDigest>(_ type: Digest.Type, _ key: ObjectKey) -> Digest? {
-        byKey[key].flatMap { column(type)[$0] }
+    mutating func digest<Digest: ObjectDigest>(_ type: Digest.Type, _ key: ObjectKey) -> Digest? {
+        guard let slot = byKey[key] else { return nil }
+        if let known = column(type)[slot] { return known }
+        return makeDigest(type, slot)
+    }
+
+    private mutating func makeDigest<Digest: ObjectDigest>(_ type: Digest.Type, _ slot: Slot) -> Digest? {
+        if let object = slots[Int(slot)], let place = digests.firstIndex(where: { $0 is Digests<Digest> }) {
+            digests[place].insert(slot, object.knownTree, object)
+        }
+        return column(type)[slot]
     }
 
     private func slots(_ index: ObjectIndex, _ value: String) -> Set<Slot> { entries(of: index).slots[value] ?? [] }
@@ -146,8 +166,11 @@ struct ObjectCache: Sendable {
     }
 
     /// The values of the old and of the new state. Some may be there twice.
+    ///
+    /// - Parameter change: The latest one.
     func values(of change: ObjectChange, inIndexAt position: Int) -> [String] {
         guard change.filters.contains(indexes[position].filter) else { return [] }
+        if let known = indexes[position].latest { return known }
         let index: ObjectIndex = indexes[position].index
         guard let changed = change.changed, let old = change.old, index.inputs?.isDisjoint(with: changed) != true else {
             return index.values(change.object)
@@ -215,7 +238,6 @@ extension ObjectCache {
             byKey[key] = slot
             let new = Version(tree: tree, filters: filters.passed(by: tree))
             for place in indexes.indices { indexes[place].insert(new, slot) }
-            for place in digests.indices { digests[place].insert(slot, tree, object) }
             set(slot, object, new.filters, byteCount)
             return ObjectChange(old: nil, new: tree, filters: new.filters)
         }

@@ -1,8 +1,8 @@
 import Kubernetes
 public import Wire
 
-/// The few fields of an object that a reader of very many objects needs. An informer computes it once for each version
-/// of an object, so that reading it decodes nothing.
+/// The few fields of an object that a reader of very many objects needs. An informer computes it at its first read,
+/// and then for each version of the object, so that later reads decode nothing.
 public protocol ObjectDigest: Sendable {
     /// - Parameter stored: The same object as bytes, from which rarely used fields can be read.
     init(_ object: Message, _ stored: StoredObject)
@@ -54,18 +54,21 @@ struct Digests<Digest: ObjectDigest>: DigestColumn {
     }
 
     mutating func update(_ slot: Int32, _ object: Message, _ stored: StoredObject, changed: ObjectFields) {
+        guard slot < values.count else { return }
         values[Int(slot)]?.update(object, stored.packed, changed: changed)
     }
 
-    mutating func remove(_ slot: Int32) { values[Int(slot)] = nil }
+    mutating func remove(_ slot: Int32) { if slot < values.count { values[Int(slot)] = nil } }
 
-    subscript(slot: Int32) -> Digest? { values[Int(slot)] }
+    subscript(slot: Int32) -> Digest? { slot < values.count ? values[Int(slot)] : nil }
 
     /// Copies each digest once, which `compactMap` does not for a type that it does not know.
-    func all(in slots: Set<Int32>) -> [Digest] {
+    func all(in slots: Set<Int32>, absent: inout [Int32]) -> [Digest] {
         var found: [Digest] = []
         found.reserveCapacity(slots.count)
-        for slot in slots { if let digest = values[Int(slot)] { found.append(digest) } }
+        for slot in slots {
+            if slot < values.count, let digest = values[Int(slot)] { found.append(digest) } else { absent.append(slot) }
+        }
         return found
     }
 }
