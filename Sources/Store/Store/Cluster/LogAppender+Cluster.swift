@@ -5,7 +5,15 @@ internal import Synchronization
 
 /// The work of the writing thread that only stores of several members have.
 struct ClusterState {
-    let options: ClusterOptions
+    /// Behind one reference, since each read of the optional state would otherwise retain all callbacks.
+    private final class Settings: Sendable {
+        let options: ClusterOptions
+
+        init(_ options: ClusterOptions) { self.options = options }
+    }
+
+    private let settings: Settings
+    var options: ClusterOptions { settings.options }
     var forwarding = Forwarding()
     var adminRequests = AdminRequests()
     /// Those who want to read what is committed, while no leader is known.
@@ -36,7 +44,7 @@ struct ClusterState {
     /// After a pause of so many ticks, knowledge about the other members is discarded.
     var pauseTicks: Int { 2 * options.electionTicks }
 
-    init(_ options: ClusterOptions) { self.options = options }
+    init(_ options: ClusterOptions) { settings = Settings(options) }
 
     mutating func forgetForeignPeers(now: ContinuousClock.Instant) {
         guard !foreignPeers.isEmpty else { return }
