@@ -157,6 +157,23 @@ networking: {{podSubnet: "10.244.0.0/16,fd00:10:244::/56", serviceSubnet: "10.96
     (verified,) = (str(row) for row in json.loads(text) if row["subject"] == "client certificates")
     assert all(f"{tmp_path}/{name}.conf" in verified for name in ("admin", "kubelet", "scheduler")), text
 
+    # --master replaces a name that the server's certificate lacks, and a kubeconfig has the front proxy's certificate.
+    own = tmp_path / "controller-manager.conf"
+    own.write_text(own.read_text().replace("192.0.2.7", "127.0.0.9"))
+    manifest = manifests / "kube-controller-manager.yaml"
+    pod = yaml.safe_load(manifest.read_text())
+    container = pod["spec"]["containers"][0]
+    container["command"] = [word for word in container["command"] if not word.startswith("--auth")]
+    container["command"].append("--master=https://192.0.2.7:6443")
+    manifest.write_text(json.dumps(pod))
+    proxy = yaml.safe_load((tmp_path / "admin.conf").read_text())
+    pair = "pki/front-proxy-client"
+    proxy["users"][0]["user"] = {"client-certificate": f"{pair}.crt", "client-key": f"{pair}.key"}
+    (tmp_path / "proxy.conf").write_text(json.dumps(proxy))
+    found, text = findings("--manifests", manifests, "--etcd", etcd.urls)
+    assert {effect for effect, _ in found} == {"no effect"} and "names no user" in text, text
+    (tmp_path / "proxy.conf").unlink()
+
     # The CA is renewed with its key and another key identifier. One certificate has a weak signature.
     def openssl(words):
         subprocess.run(["openssl", *words.split()], cwd=tmp_path, check=True, capture_output=True)
