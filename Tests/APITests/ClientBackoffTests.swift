@@ -11,7 +11,7 @@ import Testing
         return backoff
     }
 
-    @Test(arguments: [(5, 100, [1, 2]), (4, 60000, [1, 2]), (5, 640, [1]), (5, 5120, [Int]())])
+    @Test(arguments: [(5, 100, [1, 2]), (1, 60000, [1, 2]), (5, 640, [1]), (5, 5120, [Int]())])
     func sparesFirstRequestsLast(refusals: Int, milliseconds: Int, failing: [Int]) {
         var backoff = backoff(after: refusals, .refusal)
         let retry = start + .milliseconds(milliseconds)
@@ -25,11 +25,18 @@ import Testing
     @Test(arguments: [FaultSchedule.Fault.refusal, .loss])
     func awaitsASilentClient(fault: FaultSchedule.Fault) {
         var backoff = backoff(after: 5, fault)
-        #expect(backoff.isAwaited(now: start + .seconds(9)))
-        #expect(!backoff.isAwaited(now: start + .seconds(11)))
+        #expect(backoff.isBackingOff(now: start + .seconds(9)))
+        #expect(!backoff.owesRetry(now: start))
+        #expect(!backoff.isBackingOff(now: start + .seconds(11)))
         _ = backoff.admit(nil, for: "get b", number: 1, now: start)
-        #expect(!backoff.isAwaited(now: start))
+        #expect(!backoff.isBackingOff(now: start))
         #expect(backoff.unretried == (fault == .loss ? [] : ["patch a"]))
+    }
+
+    @Test func sparesABackoffThatBeginsWithASecond() {
+        var backoff = ClientBackoff()
+        let faults = [0, 1, 3, 7].map { backoff.admit(.refusal, for: "get a", number: 1, now: start + .seconds($0)) }
+        #expect(faults == [.refusal, .refusal, .refusal, nil])
     }
 
     /// A model of controller-runtime that applies all its objects in each reconcile.

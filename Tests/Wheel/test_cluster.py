@@ -74,6 +74,8 @@ from martlet.bulk import Selection
 def test_it(martlet_cluster, passes):
     for _ in range(6):
         martlet_cluster.bulk().read(Selection("v1", "pods"))
+    if not passes:
+        martlet_cluster.settle(seconds=0.1, ignore="Pod")
     assert passes
 """
 
@@ -84,6 +86,7 @@ def test_faults_are_counted_and_shown_and_must_match_a_client(pytester):
     result.assert_outcomes(passed=1, errors=1, failed=1)
     result.stdout.fnmatch_lines(["*begins with nobody; choose from: *(kubernetes-admin)*", "*Martlet's log*",
                                  "*list pods*refused with*", "*test_it?False?: faults: * with seed 1 for *"])
+    result.stdout.fnmatch_lines(["*test_it?False?: settle: Not checked: Pod (--ignore)"])
 
 
 def test_strict_mode_and_flags(tmp_path):

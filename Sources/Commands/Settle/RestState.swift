@@ -22,6 +22,11 @@ struct RestState {
     /// When an injected fault last kept a change from a client.
     private var lastWithheld: Duration = .zero
 
+    /// Until when the retry after an injected failure may still write. Random failures never end, so they must not
+    /// restart the quiet period.
+    private var retryEnd: Duration = .zero
+    private static let retryTime: Duration = .seconds(3)
+
     init(ignoring rules: [IgnoreRule]) { changes = ClusterChanges(ignoring: rules) }
 
     mutating func read(log: Value, namespace: String?, now: Duration) {
@@ -31,6 +36,7 @@ struct RestState {
         rejectedOutside = writes.filter { namespace != nil && $0.object.namespace.isEmpty && !$0.isRoutine }
             .map { "\($0.object) by \($0.author.name)" }.sorted()
         unretried = log.items("unretried").compactMap(\.asString)
+        if case .bool(true)? = log.asMap?["backingOff"] { retryEnd = now + Self.retryTime }
         if let withheld = log.integer("withheld"), withheld <= changes.revision { lastWithheld = now }
     }
 
@@ -38,8 +44,10 @@ struct RestState {
         repeated.filter { !$0.author.isBuiltIn }.map(\.last).reduce(changes.last) { max($0, $1) }
     }
 
+    private func faultsEnd(quiet: Duration) -> Duration { max(lastWithheld + quiet, retryEnd) }
+
     func isQuiet(for quiet: Duration, at now: Duration) -> Bool {
-        now >= max(lastWrite, lastWithheld) + quiet && !repeated.contains { $0.isExpectedAgain(at: now) }
+        now >= max(lastWrite + quiet, faultsEnd(quiet: quiet)) && !repeated.contains { $0.isExpectedAgain(at: now) }
     }
 
     /// - Parameter time: From the start of the command to its end.
@@ -62,7 +70,7 @@ struct RestState {
         report.unwatched = Self.notes(unlisted) + Self.notes(failures)
         report.unchecked = Self.notes(unwatched).map { "objects that came and went between two lists of \($0)" }
         if let missingLog { report.unchecked.append("authors, and empty or rejected writes (\(missingLog))") }
-        if !isAtRest, now < lastWithheld + quiet {
+        if !isAtRest, now < faultsEnd(quiet: quiet) {
             report.unchecked.append("reactions to events that --faults withholds")
         }
         if !rejectedOutside.isEmpty {
@@ -80,8 +88,8 @@ struct RestState {
     private func delay(quiet: Duration, now: Duration) -> String {
         if let failure = Self.notes(failures).first { return "could not read \(failure); check the server" }
         guard isListed else { return "the objects could not be listed in time; check the server, or raise --timeout" }
-        return now < lastWithheld + quiet
-            ? "a client has not caught up after an injected fault; check that it lists again, or raise --timeout"
+        return now < faultsEnd(quiet: quiet)
+            ? "a client has not caught up after an injected fault; check that it retries, or raise --timeout"
             : "no change was seen, but the server has not confirmed that in time; check it, or raise --timeout"
     }
 

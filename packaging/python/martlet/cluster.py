@@ -7,7 +7,6 @@ import os
 import select
 import signal
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterable
 from pathlib import Path
@@ -106,7 +105,7 @@ class Cluster:
                ignore: str | Iterable[str] = ()) -> None:
         """Waits until no object has changed for `seconds`, as `martlet settle` does.
 
-        If something is not checked, or writes were rejected, the report goes to standard error.
+        What it has not checked, and earlier rejected writes, go to `log`.
 
         Args:
             timeout: By default, a minute or three times `seconds`, whichever is longer.
@@ -126,8 +125,8 @@ class Cluster:
                               errors="replace")
         if done.returncode:
             raise ClusterError(done.stdout.strip() or done.stderr.strip())
-        if len(done.stdout.splitlines()) > 1:
-            sys.stderr.write(done.stdout)
+        notes = [line for line in done.stdout.splitlines() if line and not line.startswith("At rest")]
+        os.write(self._log.fileno(), "".join(f"settle: {line}\n" for line in notes).encode())
 
     def bulk(self) -> Client:
         """Returns an administrator's client of the bulk service, which is closed with the cluster."""

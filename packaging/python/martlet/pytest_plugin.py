@@ -16,7 +16,7 @@ _ISOLATION = pytest.StashKey[Isolation]()
 #: The running clusters, and those that have stopped since the last report.
 _CLUSTERS = pytest.StashKey[list[Cluster]]()
 _STOPPED = pytest.StashKey[list[Cluster]]()
-_COUNT = "Martlet's faults"
+_COUNT = "Martlet's faults and notes"
 # conftest.py and test modules may change the environment after a client has read it.
 _FIRST_ENVIRONMENT = dict(os.environ)
 
@@ -71,7 +71,8 @@ def _add_logs(item: pytest.Item) -> Generator[None, Any, None]:
     # A report also reaches the main process of pytest-xdist.
     stopped = item.config.stash.get(_STOPPED, [])
     while stopped:
-        report.sections += [(_COUNT, line) for line in stopped.pop().log.splitlines() if line.startswith("faults: ")]
+        lines = dict.fromkeys(stopped.pop().log.splitlines())
+        report.sections += [(_COUNT, line) for line in lines if line.startswith(("faults: ", "settle: "))]
 
 
 pytest_runtest_makereport = pytest.hookimpl(_add_logs, hookwrapper=True)

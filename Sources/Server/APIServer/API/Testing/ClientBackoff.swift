@@ -9,9 +9,10 @@ struct ClientBackoff {
         let isInCycle: Bool
     }
 
-    /// How long a client is expected back after a failure.
+    /// How long a client is expected back after a failure, unless its last retry was slow.
     static let returnTime: Duration = .seconds(10)
-    /// With fewer, a slow retry is the client's own pace.
+    private static let returnTimeMax: Duration = .seconds(25)
+    /// With fewer, a slow retry is the client's own pace, unless its pauses grow.
     private static let failuresMin: Int = 5
     private static let pendingMax: Int = 200
     private static let slowRetry: Duration = .milliseconds(500)
@@ -23,21 +24,27 @@ struct ClientBackoff {
     /// Set while the client is silent after a failure.
     private var latest: Failure?
     private var failureCount: Int = 0
+    /// Before the last retry of a refused request.
+    private var lastPause: Duration?
     private var sparedUntil: ContinuousClock.Instant?
     private var firstSparedUntil: ContinuousClock.Instant?
 
     /// A write that has lost its response need not be repeated.
     var unretried: [String] { pending.filter { $0.value.fault != .loss }.map(\.key) }
 
-    /// Returns whether a retry is to be expected.
-    ///
-    /// Random failures never end, so they count only until the client's next request.
-    func isAwaited(now: ContinuousClock.Instant) -> Bool {
-        if let latest, now < latest.time + Self.returnTime, latest.fault != .loss || failureCount >= Self.failuresMin {
-            return true
-        }
-        return pending.values.contains { $0.isInCycle && $0.fault != .loss && now < $0.time + Self.returnTime }
+    /// Returns whether the retry of one of the client's first requests is to be expected.
+    func owesRetry(now: ContinuousClock.Instant) -> Bool {
+        pending.values.contains { $0.isInCycle && $0.fault != .loss && now < $0.time + patience }
     }
+
+    /// Returns whether the client has been silent since a recent failure.
+    func isBackingOff(now: ContinuousClock.Instant) -> Bool {
+        guard let latest, now < latest.time + patience else { return false }
+        return latest.fault == .refusal
+            || latest.fault == .loss && (failureCount >= Self.failuresMin || lastPause ?? .zero >= Self.slowRetry)
+    }
+
+    private var patience: Duration { min(max(Self.returnTime, (lastPause ?? .zero) * 5 / 2), Self.returnTimeMax) }
 
     /// Notes a request, and returns its fault, or nil if it is spared.
     ///
@@ -62,9 +69,12 @@ struct ClientBackoff {
 
     private mutating func noteRetry(after failure: Failure, now: ContinuousClock.Instant) {
         let pause: Duration = now - failure.time
-        guard failure.fault != .throttling, failureCount >= Self.failuresMin, pause >= Self.slowRetry else { return }
         // After a lost response, the request may be the next change instead of a retry.
         let isVerySlow: Bool = failure.fault == .refusal && pause >= Self.verySlowRetry
+        let hasGrown: Bool = isVerySlow && lastPause.map { pause >= $0 * 3 / 2 } == true
+        if failure.fault == .refusal { lastPause = pause }
+        guard failure.fault != .throttling, pause >= Self.slowRetry, hasGrown || failureCount >= Self.failuresMin
+        else { return }
         let time: Duration = isVerySlow ? min(pause, Self.sparedTime.upperBound) : Self.sparedTime.lowerBound
         sparedUntil = max(sparedUntil ?? now, now + time)
         if isVerySlow { firstSparedUntil = sparedUntil }

@@ -43,7 +43,6 @@ public final class InjectedFaults: Sendable {
     /// Ends the User-Agent of `martlet settle`, which only observes a test, often as the same user.
     public static let observerSuffix: String = " (settle)"
     private static let namedClientsMax: Int = 20
-    private static let namedRequestsMax: Int = 20
     private static let seriesMax: Int = 100_000
     private static let hidingTime: Duration = .seconds(3)
     /// How long a client is expected back after an expiry.
@@ -86,9 +85,7 @@ public final class InjectedFaults: Sendable {
         guard !spared.isEmpty else { return "" }
         let names: [String] = spared.flatMap { kind, numbers in numbers.map { ($0, kind) } }.sorted { $0 < $1 }
             .map { "\($1) #\($0)" }
-        let rest: Int = names.count - namedRequestsMax
-        return "; not checked, so that a backoff could end: " + names.prefix(namedRequestsMax).joined(separator: ", ")
-            + (rest > 0 ? " and \(rest) more" : "")
+        return "; not checked, so that a backoff could end: " + names.joined(separator: ", ")
     }
 
     /// The refused requests that their clients have not sent again.
@@ -98,10 +95,13 @@ public final class InjectedFaults: Sendable {
         }
     }
 
+    /// Whether a client has been silent since a recent failure.
+    var isAnyBackingOff: Bool { state.withLock { $0.backoffs.values.contains { $0.isBackingOff(now: .now) } } }
+
     /// The oldest change that a client has not seen yet because of a fault.
     var oldestWithheld: Revision? {
         state.withLock { state in
-            if state.backoffs.values.contains(where: { $0.isAwaited(now: .now) }) { return Revision.none }
+            if state.backoffs.values.contains(where: { $0.owesRetry(now: .now) }) { return Revision.none }
             state.interrupted = state.interrupted.filter { $0.value.deadline > .now }
             return (state.held + state.interrupted.values.map(\.revision)).min()
         }
@@ -118,7 +118,11 @@ public final class InjectedFaults: Sendable {
         let kind: String = "\(target.verb) \(cache.name)\(target.subresource.map { "/\($0)" } ?? "")"
         let object: String = [operation.namespace, target.name].compactMap { $0 }.joined(separator: "/")
         let action: String = object.isEmpty ? kind : "\(kind) \(object)"
-        guard let (fault, dice) = choose(for: operation, kind: kind, action: action, cache) else { return nil }
+        // Informers, leader election and Events have backoffs of their own.
+        let isOfInformer: Bool =
+            operation.verb == .watch || operation.verb == .list && request.query["resourceVersion"] != nil
+        let step: String? = isOfInformer || WriteLog.ignored.contains(cache.name) ? nil : action
+        guard let (fault, dice) = choose(for: operation, kind: kind, step: step, cache) else { return nil }
         let what: String = "\(action) by \(request.caller.name)"
         let report: Report = { [self] counter, text in
             count(counter)
@@ -166,8 +170,9 @@ public final class InjectedFaults: Sendable {
         return isMatch
     }
 
+    /// - Parameter step: The request with its object, if it is a part of a reconcile.
     /// - Returns: The fault, and a random number below 1,000 for its details.
-    private func choose(for operation: Operation, kind: String, action: String, _ cache: Series)
+    private func choose(for operation: Operation, kind: String, step: String?, _ cache: Series)
         -> (FaultSchedule.Fault, Int)?
     {
         // The operations of an atomic batch are only committed together, later.
@@ -180,14 +185,14 @@ public final class InjectedFaults: Sendable {
                 operation.verb == .watch ? .watch : isWrite ? .write : .read)
             let dice: Int = schedule.random(below: 1000)
             state.schedules[series] = schedule
-            // Informers, leader election and Events have backoffs of their own.
-            if operation.verb == .list || operation.verb == .watch {
-                Self.noteListing(of: cache, fault, isInCycle: schedule.isInCycle, in: &state)
-            } else if !WriteLog.ignored.contains(cache.name) {
+            if let step {
                 let isPromised: Bool = fault != nil && schedule.isInCycle
                 fault = state.backoffs[series.client, default: ClientBackoff()]
-                    .admit(fault, for: action, number: schedule.count, now: .now)
+                    .admit(fault, for: step, number: schedule.count, now: .now)
                 if isPromised, fault == nil { state.spared[kind, default: []].insert(schedule.count) }
+            }
+            if operation.verb == .list || operation.verb == .watch {
+                Self.noteListing(of: cache, fault, isInCycle: schedule.isInCycle, in: &state)
             }
             return fault.map { ($0, dice) }
         }

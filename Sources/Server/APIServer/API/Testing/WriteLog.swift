@@ -36,12 +36,14 @@ public final class WriteLog: Sendable {
         /// Before the last write, and before the one before.
         var pause: Duration = .zero
         var earlierPause: Duration = .zero
+        var wasEarly: Bool = false
 
         mutating func touch() {
             let latest: Duration = last.duration(to: .now)
             last = .now
             // An event causes an early retry, but does not reset a backoff.
-            if latest < pause, pause * 2 >= earlierPause * 3, pause <= earlierPause * 3 { return }
+            wasEarly = !wasEarly && latest < pause && pause * 2 >= earlierPause * 3 && pause <= earlierPause * 3
+            guard !wasEarly else { return }
             earlierPause = pause
             pause = latest
         }
@@ -161,6 +163,7 @@ public final class WriteLog: Sendable {
             })
         document["repeated"] = .list(streaks.map { Self.value(of: $0.value, $0.key) })
         document["withheld"] = faults?.oldestWithheld.map { .int($0.number) }
+        document["backingOff"] = faults.map { .bool($0.isAnyBackingOff) }
         document["unretried"] = faults.map { .list($0.unretried.sorted().map { .string($0) }) }
         return APIResponse(status: 200, contentType: "application/json", body: .bytes(Value.map(document).json))
     }
