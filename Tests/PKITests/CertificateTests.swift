@@ -130,7 +130,7 @@ struct CertificateTests {
         let glued = lines.joined(separator: "\n") + good
         let cases: [(String, Int, [Int])] = [
             (spaced, 2, []), (withHeaders, 1, [1]), (glued, 1, [1, lines.count]), ("\(good.prefix(99))\n", 1, [1]),
-            (" \(good)", 1, [1]),
+            (" \(good)", 1, [1]), (lines.joined(separator: "\r\r\n") + "\0\n", 2, []),
         ]
         for (text, count, skipped) in cases {
             let pem = Array((text + good).utf8)
@@ -138,6 +138,14 @@ struct CertificateTests {
             #expect(Certificate.readable(inBundle: pem).count == count)
             #expect(Certificate.skippedLines(in: pem) == skipped)
         }
+    }
+
+    @Test("However a key is cut or glued, it is not published, and takes no certificate along")
+    func withoutKeys() throws {
+        let authority = try Self.makeCA()
+        let (good, key) = (try authority.certificate.pem(), try authority.key.pem())
+        let forms: [[UInt8]] = [key, good.dropLast() + key, key.prefix(120) + [10], Array(key.dropFirst(28))]
+        for form in forms { #expect(try Certificate.withoutKeys(good + form + good) == good + good) }
     }
 
     @Test("Damaged PEM is an error, never a trap")

@@ -74,9 +74,11 @@ struct APIListener: Sendable {
     /// Renews the certificates and the kubeconfig.
     ///
     /// - Parameter rereads: Each element requests a reload of the certificate files.
-    func renewing(rereads: AsyncStream<Void>) -> Service {
+    func renewing(rereads: AsyncStream<Void>, _ bootstrap: Bootstrap) -> Service {
         Service(on: .everyMember) {
-            await renewal.run(server: http, shown: tls, kubeconfig: kubeconfig, requests: rereads)
+            await renewal.run(server: http, shown: tls, kubeconfig: kubeconfig, requests: rereads) {
+                try await bootstrap.publishAuthorities(of: $0)
+            }
         }
     }
 

@@ -11,12 +11,14 @@ import Logging
 import Posix
 import Registry
 import SimulatedNodes
+import Transport
 
 /// Creates the built-in objects of every cluster at the start.
 struct Bootstrap {
     let builtIn: BuiltInObjects
     private let settings: Settings
     private let client: InProcessClient
+    private let frontProxyAuthorityPEM: [UInt8]
     /// Whether this member waits for all initial members.
     private let needsAll: @Sendable () -> Bool
 
@@ -26,6 +28,7 @@ struct Bootstrap {
     ) throws {
         self.settings = settings
         self.needsAll = needsAll
+        frontProxyAuthorityPEM = outgoing.frontProxyAuthorityPEM
         client = InProcessClient(server: server, as: .system)
         builtIn = BuiltInObjects(
             client: client, time: time,
@@ -80,6 +83,12 @@ struct Bootstrap {
         try await untilWritable { () throws(APIError) in try await builtIn.createService(publication) }
     }
 
+    func publishAuthorities(of tls: TLSConfiguration) async throws {
+        try await builtIn.publish(
+            clientAuthorities: String(decoding: tls.clientCAsPEM, as: UTF8.self),
+            frontProxyAuthorities: String(decoding: frontProxyAuthorityPEM + tls.proxyCAsPEM, as: UTF8.self))
+    }
+
     private static func builtInSettings(
         _ settings: Settings, _ identity: ClusterIdentity?, _ outgoing: OutgoingIdentities
     ) throws -> BuiltInObjects.Settings {
@@ -88,7 +97,9 @@ struct Bootstrap {
         let ownPEM = identity?.authorityPEM ?? []
         builtIn.clientAuthorities = String(decoding: ownPEM + [UInt8(ascii: "\n")] + clientCAsPEM, as: UTF8.self)
         builtIn.frontProxies = settings.frontProxies
-        builtIn.frontProxyAuthorities = String(decoding: outgoing.frontProxyAuthorityPEM, as: UTF8.self)
+        // Proxies in front of this server may be in front of extension API servers, too.
+        builtIn.frontProxyAuthorities = String(
+            decoding: outgoing.frontProxyAuthorityPEM + (settings.frontProxy?.authorityPEM ?? []), as: UTF8.self)
         builtIn.simulatedNodesUser = SimulatedNodes.watcher.user
         if settings.simulatedNodes > 0, settings.nodeTemplate.copied.isEmpty {
             builtIn.volumeProvisioner = HostPathProvisioner.name

@@ -99,7 +99,7 @@ package struct ControlPlane {
             server: server, backend: backend, settings: settings, identity: identity, tokenKeys: tokenKeys,
             measurements: measurements, advisor: advisor, members: members, crashGuard: crashGuard, time: time)
         var services = [
-            listener.renewing(rereads: rereads),
+            listener.renewing(rereads: rereads, bootstrap),
             Service(on: .everyMember) { await server.followRemoteAPIs() },
             Service(on: .everyMember) { await server.divideSeats() },
             Service.probingReads(of: registry, whenCutOff: listener.http.askClientsToReconnect),

@@ -24,10 +24,16 @@ struct CertificateCheck {
     init(server: TLSConfiguration, components: [Connection], manifests: String) {
         self.server = server
         var seen: Set<String> = []
-        let paths: [String] =
-            components.map(\.path) + otherKubeconfigs(in: Files.directory(of: Files.resolved(manifests)))
-        for path in paths where seen.insert(Files.resolved(path)).inserted {
-            do { try check(path, component: components.first { $0.path == path }) } catch {
+        func isNew(_ path: String, _ server: String?) -> Bool {
+            seen.insert(Files.resolved(path) + "\n" + (server ?? "")).inserted
+        }
+        var checks: [(path: String, component: Connection?)] = components.filter(isNew).map { ($0.path, $0) }
+        for path in otherKubeconfigs(in: Files.directory(of: Files.resolved(manifests)))
+        where !checks.contains(where: { Files.resolved($0.path) == Files.resolved(path) }) {
+            checks.append((path, nil))
+        }
+        for (path, component) in checks {
+            do { try check(path, component: component) } catch {
                 findings.append(Finding(.isNotChecked, path, "cannot be read as a kubeconfig: \(error)"))
             }
         }
@@ -76,7 +82,12 @@ struct CertificateCheck {
     }
 
     private mutating func check(_ config: Kubeconfig, at path: String, isOfComponent: Bool) throws {
-        guard let tls = config.tls else { return }
+        guard let tls = config.tls else {
+            if isOfComponent {
+                findings.append(Finding(.isNotChecked, path, "uses HTTP, which only a proxy can serve"))
+            }
+            return
+        }
         let presented: [Certificate] = try Certificate.all(pem: tls.certificateChainPEM)
         let serverProblem: ChainProblem? = try problemOfServer(for: tls, host: config.host)
         if isOfComponent, tls.verifiesServer, let serverProblem {
@@ -86,18 +97,25 @@ struct CertificateCheck {
                 Finding(isCertain ? .fails : .isNotChecked, path, "its CA does not verify the server: \(serverProblem)")
             )
         }
-        guard !presented.isEmpty else { return }
+        guard !tls.certificateChainPEM.isEmpty else { return }
+        guard !presented.isEmpty else {
+            return findings.append(Finding(.isNotChecked, path, "its client certificate is not valid PEM"))
+        }
         let proxies = CertificatePool(try Certificate.all(pem: server.proxyCAsPEM))
+        var proxyProblem: ChainProblem?
+        do throws(ChainProblem) { try proxies.verify(presented, for: .client, nowSeconds: nowSeconds) } catch {
+            proxyProblem = error
+        }
         let clients = CertificatePool(try Certificate.all(pem: server.clientCAsPEM))
         do throws(ChainProblem) {
             try clients.verify(presented, for: .client, nowSeconds: nowSeconds)
             verified.append(path)
         } catch {
-            if !isOfComponent, (try? proxies.verify(presented, for: .client, nowSeconds: nowSeconds)) != nil {
+            if !isOfComponent, proxyProblem == nil {
                 findings.append(Finding(.isNotChecked, path, "has a front proxy's certificate, which names no user"))
             } else if !isOfComponent, error == .unknownAuthority, serverProblem == .unknownAuthority {
                 findings.append(Finding(.isNotChecked, path, "shares no CA with this server, and may be another's"))
-            } else if !isOfComponent, error == .expired {
+            } else if !isOfComponent, error == .expired || proxyProblem == .expired {
                 findings.append(
                     Finding(.hasNoEffect, path, "its certificate has expired, so Kubernetes rejects it too"))
             } else {

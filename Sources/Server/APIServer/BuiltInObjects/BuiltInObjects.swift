@@ -3,6 +3,7 @@ public import APIErrors
 public import Authentication
 public import Kubernetes
 public import Logging
+import Synchronization
 import Wire
 
 /// Creates and maintains the objects that every cluster has.
@@ -43,6 +44,12 @@ public struct BuiltInObjects: Sendable {
     let logger: Logger
     private let failures: FailureLog
     private let settings: Settings
+    private let reloaded: ReloadedAuthorities = ReloadedAuthorities()
+
+    /// Replace the CAs in the settings.
+    private final class ReloadedAuthorities: Sendable {
+        let pem: Mutex<(clients: String, frontProxies: String)?> = Mutex(nil)
+    }
 
     /// Interval between checks of the maintained objects.
     private static let interval = Duration.seconds(5)
@@ -79,14 +86,17 @@ public struct BuiltInObjects: Sendable {
     /// Objects that are created again after a deletion, with their namespaces.
     private var always: [BuiltInObject] {
         BuiltInObject.flowControl(now: { [time] in time.now })
-            + [
-                .authenticationConfiguration(
-                    authorities: settings.clientAuthorities, frontProxy: settings.frontProxyAuthorities,
-                    settings.frontProxies)
-            ]
+            + [authenticationConfiguration]
             + BuiltInObject.componentStatuses(
                 runsControllers: settings.runsControllers, runsScheduler: settings.runsScheduler)
             + [.legacyTokenTracking(now: time.now)]
+    }
+
+    private var authenticationConfiguration: BuiltInObject {
+        let pem = reloaded.pem.withLock { $0 }
+        return .authenticationConfiguration(
+            authorities: pem?.clients ?? settings.clientAuthorities,
+            frontProxy: pem?.frontProxies ?? settings.frontProxyAuthorities, settings.frontProxies)
     }
 
     // MARK: At a start
@@ -231,6 +241,12 @@ public struct BuiltInObjects: Sendable {
             (self.range, self.port, self.nodeURL, self.endpointURL) = (range, port, nodeURL, endpointURL)
             (self.address, self.hasOthers) = (address, hasOthers)
         }
+    }
+
+    /// Tells extension API servers of the CAs that this member has read again.
+    public func publish(clientAuthorities: String, frontProxyAuthorities: String) async throws(APIError) {
+        reloaded.pem.withLock { $0 = (clientAuthorities, frontProxyAuthorities) }
+        try await client.ensure(authenticationConfiguration)
     }
 
     /// Creates the service that pods use to reach the API.

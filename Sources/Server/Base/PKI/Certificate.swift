@@ -103,16 +103,10 @@ public struct Certificate: Sendable {
         return unsafe [byConstraints, byVersion].contains(X509_check_ca(handle.raw))
     }
 
-    /// Returns a PEM text without its private keys, so that it can be published. All other bytes stay.
-    public static func withoutKeys(_ pem: [UInt8]) -> [UInt8] {
-        var isInKey = false
-        let lines: [ArraySlice<UInt8>] = pem.split(separator: 0x0a, omittingEmptySubsequences: false).filter { line in
-            let text = String(decoding: line, as: UTF8.self)
-            let isMarker: Bool = text.contains("PRIVATE KEY-----")
-            if isMarker { isInKey = !text.contains("-----END") }
-            return !isMarker && !isInKey
-        }
-        return Array(lines.joined(separator: [0x0a]))
+    /// Returns a PEM text that can be published: unchanged, or only its certificates if it mentions a private key.
+    public static func withoutKeys(_ pem: [UInt8]) throws(PKIError) -> [UInt8] {
+        guard pem.indices.contains(where: { pem[$0...].starts(with: "PRIVATE".utf8) }) else { return pem }
+        return try all(pem: pem).map { (one) throws(PKIError) in try one.pem() }.flatMap { $0 }
     }
 
     public var publicKey: PublicKey {

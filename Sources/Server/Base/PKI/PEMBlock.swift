@@ -23,7 +23,7 @@ struct PEMBlock {
     /// Returns the contents of the certificate blocks that Go's encoding/pem finds, except those with headers, and the
     /// lines in which the others begin. All certificates are read this way.
     ///
-    /// For compatibility, it also takes a byte order mark and the old label.
+    /// For compatibility, it also takes a byte order mark, the old label, and what OpenSSL ignores at the end of a line.
     static func certificates(in pem: [UInt8]) -> (found: [[UInt8]], skippedLines: [Int]) {
         let labels: [String] = ["CERTIFICATE", "X509 CERTIFICATE"]
         let markers: [(begin: [UInt8], end: [UInt8])] = labels.map {
@@ -35,8 +35,7 @@ struct PEMBlock {
         var end: [UInt8]?
         for (index, var line) in pem.split(separator: 0x0a, omittingEmptySubsequences: false).enumerated() {
             if line.starts(with: [0xef, 0xbb, 0xbf]) { line.removeFirst(3) }
-            if line.last == 0x0d { line.removeLast() }
-            while line.last == 0x20 || line.last == 0x09 { line.removeLast() }
+            while let last = line.last, last <= 0x20 || last >= 0x80 { line.removeLast() }
             if let marker = markers.first(where: { line.suffix($0.begin.count).elementsEqual($0.begin) }) {
                 skippedLines.append(index + 1)
                 (body, end) = ([], line.count == marker.begin.count ? marker.end : nil)

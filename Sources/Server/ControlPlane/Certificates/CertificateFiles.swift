@@ -111,7 +111,9 @@ package enum SettingFile {
     package static func readAuthorities(_ path: String, _ flag: String, mayBeEmpty: Bool = false) throws(SettingError)
         -> [UInt8]
     {
+        var certificates: [UInt8] = []
         let pem: [UInt8] = try read(path, flag) { (pem) throws(PKIError) in
+            certificates = try Certificate.withoutKeys(pem)
             guard try Certificate.all(pem: pem).isEmpty else { return }
             if let line = Certificate.skippedLines(in: pem).first {
                 throw .unreadable("no PEM certificate: the block in line \(line) is damaged or has headers")
@@ -119,10 +121,10 @@ package enum SettingFile {
             guard mayBeEmpty else { throw .unreadable("no PEM certificate") }
         }
         warnOfSkippedCertificates(in: pem, at: path)
-        return Certificate.withoutKeys(pem)
+        return certificates
     }
 
-    private static func warnOfSkippedCertificates(in pem: [UInt8], at path: String) {
+    static func warnOfSkippedCertificates(in pem: [UInt8], at path: String) {
         FileWarnings.shared.reset(path)
         for line in Certificate.skippedLines(in: pem) {
             FileWarnings.shared.add(

@@ -35,7 +35,7 @@ struct CertificateRenewal: Sendable {
     /// - Parameter shown: The configuration that `server` was started with.
     func run(
         server: HTTPServer, shown: TLSConfiguration, kubeconfig: AdminKubeconfig?,
-        requests: AsyncStream<Void>
+        requests: AsyncStream<Void>, publish: @Sendable (TLSConfiguration) async throws -> Void
     ) async {
         let (checks, check) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         await withDiscardingTaskGroup { group in
@@ -48,10 +48,12 @@ struct CertificateRenewal: Sendable {
             }
             var (shown, kubeconfig) = (shown, kubeconfig)
             var (servingProblem, kubeconfigProblem) = (Problem(), Problem())
+            var published: TLSConfiguration = shown
             for await _ in checks {
                 servingProblem.log(to: logger) {
                     let found = try configuration()
                     guard found != shown else { return }
+                    guard found.skippedCertificateCount <= shown.skippedCertificateCount else { throw NewDamage() }
                     try server.reload(tls: found)
                     shown = found
                     logger.notice("certificates were read again: new connections get the new ones")
@@ -61,8 +63,18 @@ struct CertificateRenewal: Sendable {
                     if let identity { try kubeconfig?.renew(identity, nowSeconds: time.now.seconds) }
                 }
                 monitor.check(nowSeconds: time.now.seconds, listenerHasReloaded: servingProblem.text == nil)
+                guard published != shown else { continue }
+                do {
+                    try await publish(shown)
+                    published = shown
+                } catch { logger.warning("the CAs are published for extension API servers later: \(error)") }
             }
         }
+    }
+
+    /// A file that is being written would lock out the clients of the CAs that it still lacks.
+    private struct NewDamage: Error, CustomStringConvertible {
+        var description: String { "the earlier certificates stay in use until you repair or remove the skipped one" }
     }
 
     /// Logs an error once while it persists.
@@ -79,6 +91,12 @@ struct CertificateRenewal: Sendable {
                 text = found
             }
         }
+    }
+}
+
+extension TLSConfiguration {
+    fileprivate var skippedCertificateCount: Int {
+        (chainsPEM + [clientCAsPEM, proxyCAsPEM]).flatMap(Certificate.skippedLines).count
     }
 }
 

@@ -31,7 +31,8 @@ struct KeyFiles: Sendable {
     /// - Throws: ``KeyFileError``, ``FileError``.
     func certificate(_ name: String) throws -> (pem: [UInt8], certificate: Certificate) {
         let (pem, certificate) = try read(name, Certificate.init(pem:))
-        return (Certificate.withoutKeys(pem), certificate)
+        SettingFile.warnOfSkippedCertificates(in: pem, at: path(name))
+        return (try Certificate.withoutKeys(pem), certificate)
     }
 
     /// Creates a CA's certificate for the existing key or a new one. Writes the certificate last, so a

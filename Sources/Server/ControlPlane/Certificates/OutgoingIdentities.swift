@@ -8,7 +8,8 @@ import Registry
 package struct OutgoingIdentities {
     private(set) var identities: [RemoteServer.Identity: HTTPForwarder.Identity] = [:]
     /// The CA by which aggregated API servers recognize this server. They believe it who a request's user is.
-    let frontProxyAuthorityPEM: [UInt8]
+    /// Empty if the server has no such CA of its own.
+    private(set) var frontProxyAuthorityPEM: [UInt8] = []
 
     private static let yearSeconds: Int64 = 365 * 24 * 3600
     /// The common name that aggregated API servers expect.
@@ -23,18 +24,13 @@ package struct OutgoingIdentities {
         nowSeconds: Int64
     ) throws {
         if let frontProxy, let own = frontProxy.identity {
-            (frontProxyAuthorityPEM, identities[.frontProxy]) = (frontProxy.authorityPEM, own)
-        } else if identity == nil {
-            frontProxyAuthorityPEM = frontProxy?.authorityPEM ?? []
-        } else {
+            identities[.frontProxy] = own
+        } else if identity != nil {
             // A CA of its own: whoever has a certificate of the cluster's CA must not be believed.
             let files = KeyFiles(directory: directory)
             let authority = try files.authority(
                 named: "front-proxy-ca", nowSeconds: nowSeconds, validSeconds: 10 * Self.yearSeconds)
-            // Proxies in front of this server may be in front of extension API servers, too.
-            frontProxyAuthorityPEM =
-                try files.certificate("front-proxy-ca.crt").pem + [UInt8(ascii: "\n")]
-                + (frontProxy?.authorityPEM ?? [])
+            frontProxyAuthorityPEM = try files.certificate("front-proxy-ca.crt").pem + [UInt8(ascii: "\n")]
             identities[.frontProxy] = try Self.client(Self.frontProxyName, [], of: authority)
         }
         if let client = kubelets.client {
