@@ -38,12 +38,23 @@ struct Martlet: AsyncParsableCommand {
             """,
         version: Build.current.description,
         subcommands: [
-            Serve.self, SetupCommand.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self,
-            SchedulerCommand.self,
-            DrainCommand.self, RebalanceCommand.self, SettleCommand.self,
-            MartletWire.validate, MartletWire.diff, DoctorCommand.self, MigrateCommand.self, VersionCommand.self,
-            ReferenceCommand.self, SetupStep.self,
+            VersionCommand.self, ReferenceCommand.self, SetupStep.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
+        ],
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Martlet cluster",
+                subcommands: [
+                    Serve.self, SetupCommand.self, Dev.self, TokenCommand.self, StoreCommand.self, DoctorCommand.self,
+                    MigrateCommand.self,
+                ]),
+            CommandGroup(
+                name: "Any cluster",
+                subcommands: [
+                    DrainCommand.self, RebalanceCommand.self, SettleCommand.self, ConsoleCommand.self,
+                    SchedulerCommand.self,
+                ]),
+            CommandGroup(name: "File", subcommands: [MartletWire.validate, MartletWire.diff]),
         ])
 
     static func main() async {
