@@ -35,7 +35,9 @@ import Testing
 
     @Test func sparesABackoffThatBeginsWithASecond() {
         var backoff = ClientBackoff()
-        let faults = [0, 1, 3, 7].map { backoff.admit(.refusal, for: "get a", number: 1, now: start + .seconds($0)) }
+        let faults = [0, 1, 3, 7].map {
+            backoff.admit(.refusal, for: "get \($0)", number: 1, now: start + .seconds($0))
+        }
         #expect(faults == [.refusal, .refusal, .refusal, nil])
     }
 

@@ -54,8 +54,13 @@ struct ClientBackoff {
     mutating func admit(_ fault: FaultSchedule.Fault?, for request: String, number: Int, now: ContinuousClock.Instant)
         -> FaultSchedule.Fault?
     {
+        if let failure = pending.removeValue(forKey: request) {
+            noteRetry(after: failure, now: now)
+        } else if let latest, latest.fault == .refusal, now - latest.time >= Self.slowRetry {
+            // A retry may fail before it reaches the refused request. Once it gets there, the same pause counts again.
+            noteRetry(after: latest, now: now)
+        }
         latest = nil
-        if let failure = pending.removeValue(forKey: request) { noteRetry(after: failure, now: now) }
         guard let fault else { return nil }
         if let end = number == 1 ? firstSparedUntil : sparedUntil, now < end { return nil }
         if pending.count >= Self.pendingMax, let oldest = pending.min(by: { $0.value.time < $1.value.time }) {

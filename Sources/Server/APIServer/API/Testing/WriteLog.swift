@@ -36,14 +36,15 @@ public final class WriteLog: Sendable {
         /// Before the last write, and before the one before.
         var pause: Duration = .zero
         var earlierPause: Duration = .zero
-        var wasEarly: Bool = false
+        /// Until when a backoff would repeat the write.
+        var backoffEnd: ContinuousClock.Instant = .now
 
         mutating func touch() {
             let latest: Duration = last.duration(to: .now)
             last = .now
             // An event causes an early retry, but does not reset a backoff.
-            wasEarly = !wasEarly && latest < pause && pause * 2 >= earlierPause * 3 && pause <= earlierPause * 3
-            guard !wasEarly else { return }
+            if last < backoffEnd, latest < pause, pause * 2 >= earlierPause * 3, pause <= earlierPause * 3 { return }
+            backoffEnd = last + latest * 5 / 2
             earlierPause = pause
             pause = latest
         }
