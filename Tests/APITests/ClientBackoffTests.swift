@@ -42,7 +42,7 @@ import Testing
     }
 
     /// A model of controller-runtime that applies all its objects in each reconcile.
-    @Test(arguments: [(3, 8), (3, 50), (8, 1), (20, 2)], 0..<12)
+    @Test(arguments: [(3, 8), (3, 50), (8, 1), (20, 2), (40, 1)], 0..<24)
     func aLargeOperatorFinishes(size: (kinds: Int, objects: Int), seed: Int) {
         var schedules = (0..<size.kinds).map { FaultSchedule("patch \($0)", seed: UInt64(seed)) }
         var (backoff, now, pause, done) = (ClientBackoff(), start, Duration.milliseconds(5), 0)

@@ -24,7 +24,7 @@ struct ClientBackoff {
     /// Set while the client is silent after a failure.
     private var latest: Failure?
     private var failureCount: Int = 0
-    /// Before the last retry of a refused request.
+    /// Before the last retry.
     private var lastPause: Duration?
     private var sparedUntil: ContinuousClock.Instant?
     private var firstSparedUntil: ContinuousClock.Instant?
@@ -56,7 +56,7 @@ struct ClientBackoff {
     {
         if let failure = pending.removeValue(forKey: request) {
             noteRetry(after: failure, now: now)
-        } else if let latest, latest.fault == .refusal, now - latest.time >= Self.slowRetry {
+        } else if let latest, causesRetry(latest), now - latest.time >= Self.slowRetry {
             // A retry may fail before it reaches the refused request. Once it gets there, the same pause counts again.
             noteRetry(after: latest, now: now)
         }
@@ -72,12 +72,17 @@ struct ClientBackoff {
         return fault
     }
 
+    /// After a lost response, the next request may be another change. Only many failures make a long backoff likely.
+    private func causesRetry(_ failure: Failure) -> Bool {
+        failure.fault == .refusal || failure.fault == .loss && failureCount >= 2 * Self.failuresMin
+    }
+
     private mutating func noteRetry(after failure: Failure, now: ContinuousClock.Instant) {
         let pause: Duration = now - failure.time
-        // After a lost response, the request may be the next change instead of a retry.
-        let isVerySlow: Bool = failure.fault == .refusal && pause >= Self.verySlowRetry
+        let isRetry: Bool = causesRetry(failure)
+        let isVerySlow: Bool = isRetry && pause >= Self.verySlowRetry
         let hasGrown: Bool = isVerySlow && lastPause.map { pause >= $0 * 3 / 2 } == true
-        if failure.fault == .refusal { lastPause = pause }
+        if isRetry { lastPause = pause }
         guard failure.fault != .throttling, pause >= Self.slowRetry, hasGrown || failureCount >= Self.failuresMin
         else { return }
         let time: Duration = isVerySlow ? min(pause, Self.sparedTime.upperBound) : Self.sparedTime.lowerBound
