@@ -56,7 +56,7 @@ struct IssuerReader {
         if let pem = try map.text("certificateAuthority"), !pem.isEmpty {
             issuer.authoritiesPEM = Array(pem.utf8)
             do throws(PKIError) {
-                // There must be at least one certificate, and none may be damaged.
+                // There must be at least one certificate, and each valid PEM block must parse.
                 _ = try Certificate(pem: issuer.authoritiesPEM)
             } catch { invalid(map.path("certificateAuthority"), "<omitted>", "\(error)") }
         }

@@ -21,7 +21,7 @@ struct PEMBlock {
     }
 
     /// Returns the contents of the certificate blocks that Go's encoding/pem finds, except those with headers, and the
-    /// lines in which the others begin. All certificates are read this way.
+    /// lines in which the others begin. All CA files and chains are read this way.
     ///
     /// For compatibility, it also takes a byte order mark, the old label, and what OpenSSL ignores at the end of a line.
     static func certificates(in pem: [UInt8]) -> (found: [[UInt8]], skippedLines: [Int]) {
