@@ -131,6 +131,7 @@ struct CertificateTests {
         let cases: [(String, Int, [Int])] = [
             (spaced, 2, []), (withHeaders, 1, [1]), (glued, 1, [1, lines.count]), ("\(good.prefix(99))\n", 1, [1]),
             (" \(good)", 1, [1]), (lines.joined(separator: "\r\r\n") + "\0\n", 2, []),
+            ("# \(good)", 1, []), ("// \(good)", 1, []),
         ]
         for (text, count, skipped) in cases {
             let pem = Array((text + good).utf8)

@@ -37,7 +37,9 @@ struct PEMBlock {
             if line.starts(with: [0xef, 0xbb, 0xbf]) { line.removeFirst(3) }
             while let last = line.last, last <= 0x20 || last >= 0x80 { line.removeLast() }
             if let marker = markers.first(where: { line.suffix($0.begin.count).elementsEqual($0.begin) }) {
-                skippedLines.append(index + 1)
+                // After other text, such as "# ", the block is commented out instead of damaged.
+                let text: ArraySlice<UInt8> = line.drop { $0 <= 0x20 }
+                if text.starts(with: "-----".utf8) { skippedLines.append(index + 1) }
                 (body, end) = ([], line.count == marker.begin.count ? marker.end : nil)
             } else if end?.elementsEqual(line) == true {
                 end = nil
