@@ -22,11 +22,13 @@ import Testing
     func newVoter() {
         let joint = Membership(voters: [first, second, new], outgoingVoters: [first, second])
         let complete = Membership(voters: [first, second, new])
-        #expect(!member([], committed: 0).isEstablishedVoter(new))
-        for committed: UInt64 in [0, 1] { #expect(!member([joint], committed: committed).isEstablishedVoter(new)) }
-        #expect(!member([joint, complete], committed: 1).isEstablishedVoter(new))
-        #expect(member([joint, complete], committed: 2).isEstablishedVoter(new))
-        #expect(member([joint], committed: 0).isEstablishedVoter(first))
-        #expect(member([joint, complete], committed: 1).isEstablishedVoter(second))
+        #expect(!member([], committed: 0).establishedVoters.contains(new))
+        for committed: UInt64 in [0, 1] {
+            #expect(!member([joint], committed: committed).establishedVoters.contains(new))
+        }
+        #expect(!member([joint, complete], committed: 1).establishedVoters.contains(new))
+        #expect(member([joint, complete], committed: 2).establishedVoters.contains(new))
+        #expect(member([joint], committed: 0).establishedVoters.contains(first))
+        #expect(member([joint, complete], committed: 1).establishedVoters.contains(second))
     }
 }

@@ -53,7 +53,8 @@ extension Membership {
 
     /// Whether a quorum satisfies a condition.
     package func hasQuorum(where holds: (MemberID) -> Bool) -> Bool {
-        quorum { holds($0) ? 1 : 0 } == 1
+        2 * voters.count(where: holds) > voters.count
+            && (!isJoint || 2 * outgoingVoters.count(where: holds) > outgoingVoters.count)
     }
 
     /// Whether the others can decide without this member. They can if nothing is known of them.

@@ -21,11 +21,11 @@ extension RaftMember {
         append(joint, &actions)
     }
 
-    /// Whether a member is a voter, and was one before the change that is in progress, if there is one.
-    package func isEstablishedVoter(_ id: MemberID) -> Bool {
+    /// The voters that were voters before the change that is in progress, if there is one.
+    package var establishedVoters: [MemberID] {
         let isComplete = log.membershipIndex <= committed
         let latest = isComplete || membership.isJoint ? membership : log.membership(before: log.membershipIndex)
-        return membership.isVoter(id) && (!latest.isJoint || latest.outgoingVoters.contains(id))
+        return latest.isJoint ? latest.outgoingVoters.filter(membership.isVoter) : membership.voters
     }
 
     /// Whether a member is known to be running. A new follower counts as active before its first response.

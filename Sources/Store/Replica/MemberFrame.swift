@@ -69,6 +69,7 @@ package enum MemberFrame: Sendable, Equatable {
             (fields.context, fields.body) = (number, answer.encoded())
         }
         var bytes: [UInt8] = []
+        bytes.reserveCapacity(96 + fields.body.count)
         fields.write(to: &bytes)
         return bytes
     }

@@ -27,9 +27,9 @@ extension Replica {
         _ effects: inout Effects
     ) {
         guard message.term == raft.term else { return }
-        switch (message.body, checksumMessage?.content) {
-        case (.heartbeat, let content) where raft.leader == message.from:
-            let isQuestion = if case .question = content { true } else { false }
+        switch message.body {
+        case .heartbeat where raft.leader == message.from:
+            let isQuestion = if case .question = checksumMessage?.content { true } else { false }
             comparison.recordQuestion(
                 isQuestion ? checksumMessage?.revision : nil, of: message.from, term: message.term)
             answerQuestion(core)
@@ -37,8 +37,8 @@ extension Replica {
             let own = core.sum(at: checksumMessage.revision)
             let finding = comparison.judge(own, checksumMessage, raft.membership)
             if let finding { effects.findings.append(finding) }
-        case (.heartbeatResponse, .answer(let sum)) where raft.isLeader:
-            guard let checksumMessage else { return }
+        case .heartbeatResponse where raft.isLeader:
+            guard let checksumMessage, case .answer(let sum) = checksumMessage.content else { return }
             effects.findings += comparison.receive(
                 sum, of: message.from, at: checksumMessage.revision, term: raft.term, raft.membership)
         default: break

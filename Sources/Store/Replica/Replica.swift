@@ -155,7 +155,7 @@ package struct Replica: ~Copyable {
 
     /// Whether it can decide alone.
     package var isAlone: Bool {
-        members.membership.voters == [id] && members.membership.outgoingVoters.isEmpty
+        members.membership.voters.count == 1 && members.membership.voters[0] == id && !members.membership.isJoint
     }
 
     /// The newest entry, committed or not.

@@ -17,7 +17,7 @@ final class Shared: Sendable {
         var segments: SegmentSet
         /// The newest entry that is published.
         var publishedIndex = LogIndex.zero
-        var status: MemberStatus?
+        var status: StatusSnapshot?
         /// Whether ``durable`` is the newest revision of the cluster: this member decides alone, and has published an
         /// entry of its own term. Others can commit nothing before it is false.
         var isNewest = false

@@ -86,10 +86,10 @@ extension LogAppender {
                 answer(MembershipResponse(refusal, in: replica.members))
             }
         case .progress:
-            let progress = replica.members.progress(replica.raft)
-            return answer(
-                progress.isEmpty
-                    ? MembershipResponse(.notLeader(leader: nil), in: replica.members) : .progress(progress))
+            guard replica.raft.isLeader else {
+                return answer(MembershipResponse(.notLeader(leader: nil), in: replica.members))
+            }
+            return answer(.progress(replica.members.progress(of: replica.raft.followers, last: replica.last.index)))
         }
         call { replica, core, effects in
             let refusal = replica.propose([change], addresses: addresses, &core, &effects)
@@ -144,14 +144,12 @@ extension MembershipResponse {
 }
 
 extension ClusterMembers {
-    /// How far each member is, as the leader knows; nothing at the others.
-    func progress(_ raft: borrowing RaftMember) -> [MemberProgress] {
-        guard raft.isLeader else { return [] }
-        let (followers, last) = (raft.followers, raft.log.lastIndex.number)
-        return membership.members.map { id in
+    /// How far each member is, as the leader knows.
+    func progress(of followers: [FollowerStatus], last: LogIndex) -> [MemberProgress] {
+        membership.members.map { id in
             let follower = followers.first { $0.id == id }
             return MemberProgress(
-                member: id, entriesBehind: last - min(last, follower?.matched.number ?? last),
+                member: id, entriesBehind: last.number - min(last, follower?.matched ?? last).number,
                 isHeard: follower.map { $0.isActive && !$0.isUnreachable } ?? true)
         }
     }

@@ -62,6 +62,7 @@ struct Forwarding {
 
     /// Removes those that this member's log can answer now, in the order of the log.
     mutating func removeAnswered(through index: LogIndex, _ core: borrowing StoreState) -> [CallResult] {
+        guard !answered.isEmpty else { return [] }
         var ready: [CallResult] = []
         for answer in answered where answer.index <= index {
             let decision = core.decision(
@@ -75,6 +76,7 @@ struct Forwarding {
 
     /// Removes those that have timed out, with the known outcome of each.
     mutating func removeExpired(now: ContinuousClock.Instant) -> [CallResult] {
+        guard !isEmpty else { return [] }
         var expired: [CallResult] = []
         for waiting in held where waiting.deadline <= now {
             expired.append(.init(completion: waiting.completion, result: .failure(.noLeader)))

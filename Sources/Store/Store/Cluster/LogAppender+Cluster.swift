@@ -3,17 +3,11 @@ internal import Replica
 internal import StoreCore
 internal import Synchronization
 
-/// The work of the writing thread that only stores of several members have.
-struct ClusterState {
-    /// Behind one reference, since each read of the optional state would otherwise retain all callbacks.
-    private final class Settings: Sendable {
-        let options: ClusterOptions
-
-        init(_ options: ClusterOptions) { self.options = options }
-    }
-
-    private let settings: Settings
-    var options: ClusterOptions { settings.options }
+/// The work of the writing thread that only stores of several members have. Used only under the lock of ``WriteLoop``.
+///
+/// It is a class, since each read of an optional struct would copy all its properties.
+final class ClusterState: @unchecked Sendable {
+    let options: ClusterOptions
     var forwarding = Forwarding()
     var adminRequests = AdminRequests()
     /// Those who want to read what is committed, while no leader is known.
@@ -44,17 +38,17 @@ struct ClusterState {
     /// After a pause of so many ticks, knowledge about the other members is discarded.
     var pauseTicks: Int { 2 * options.electionTicks }
 
-    init(_ options: ClusterOptions) { settings = Settings(options) }
+    init(_ options: ClusterOptions) { self.options = options }
 
-    mutating func forgetForeignPeers(now: ContinuousClock.Instant) {
+    func forgetForeignPeers(now: ContinuousClock.Instant) {
         guard !foreignPeers.isEmpty else { return }
         foreignPeers = foreignPeers.filter { now - $0.value < Self.foreignPeerLifetime }
     }
 
     /// A peer of another cluster may have been emptied and added to this one.
-    mutating func forgetForeignPeer(_ name: String) { if !foreignPeers.isEmpty { foreignPeers[name] = nil } }
+    func forgetForeignPeer(_ name: String) { if !foreignPeers.isEmpty { foreignPeers[name] = nil } }
 
-    mutating func refuse(_ reason: FrameRefusal.Reason, from sender: String) {
+    func refuse(_ reason: FrameRefusal.Reason, from sender: String) {
         faultCount += 1
         if case .otherCluster = reason, foreignPeers.count < Self.refusalsReportedMax { foreignPeers[sender] = .now }
         let refusal = FrameRefusal(sender: sender, reason: reason)
@@ -69,11 +63,11 @@ extension LogAppender {
 
     /// Returns the time until the next tick that does more than count; nil if time does not matter.
     mutating func planSleep() -> Duration? {
-        guard let work = cluster, !loop.isEnding else { return nil }
-        var ticks = loop.isIdle ? min(replica.raft.quietTicks, work.ticksAtOnceMax) : 0
+        guard let cluster, !loop.isEnding else { return nil }
+        var ticks = loop.isIdle ? min(replica.raft.quietTicks, cluster.ticksAtOnceMax) : 0
         if ticks > 0 { call { replica, core, _ in ticks = min(ticks, replica.idleTicks(core) ?? 0) } }
-        cluster?.ticksAsleep = ticks
-        return max(.zero, work.options.tickInterval * (1 + ticks) - (ContinuousClock.now - work.lastTick))
+        cluster.ticksAsleep = ticks
+        return max(.zero, cluster.options.tickInterval * (1 + ticks) - (ContinuousClock.now - cluster.lastTick))
     }
 
     /// Runs the ticks that the writer has slept through. They came before whatever has woken it.
@@ -85,27 +79,27 @@ extension LogAppender {
 
     /// Runs the ticks that are due.
     mutating func passTime(ticksMax: Int = .max) throws(StoreError) {
-        guard let work = cluster else { return }
-        let (now, interval) = (ContinuousClock.now, work.options.tickInterval)
-        guard now - work.lastTick >= interval else { return }
-        cluster?.bytesWithoutSpace = .max
-        cluster?.forgetForeignPeers(now: now)
-        if ticksMax == .max, now - work.lastTick > interval * work.pauseTicks {
-            cluster?.lastTick = now
+        guard let cluster else { return }
+        let (now, interval) = (ContinuousClock.now, cluster.options.tickInterval)
+        guard now - cluster.lastTick >= interval else { return }
+        cluster.bytesWithoutSpace = .max
+        cluster.forgetForeignPeers(now: now)
+        if ticksMax == .max, now - cluster.lastTick > interval * cluster.pauseTicks {
+            cluster.lastTick = now
             guard try reserveMessageSpace() else { return }
             call { replica, core, effects in replica.recordPause(&core, &effects) }
         }
         // Frames that came meanwhile were processed before. If this member itself was late, it does not count all that
         // time against the others.
-        let due = min(Int((now - (cluster?.lastTick ?? now)) / interval), ticksMax)
-        cluster?.lastTick += interval * due
-        for _ in 0..<min(due, work.ticksAtOnceMax) where !loop.isEnding { try tick() }
-        answers += cluster?.forwarding.removeExpired(now: now) ?? []
-        for answer in cluster?.adminRequests.removeExpired(now: now) ?? [] { answer(.missing) }
-        for reader in work.readers where reader.deadline <= now {
+        let due = min(Int((now - cluster.lastTick) / interval), ticksMax)
+        cluster.lastTick += interval * due
+        for _ in 0..<min(due, cluster.ticksAtOnceMax) where !loop.isEnding { try tick() }
+        answers += cluster.forwarding.removeExpired(now: now)
+        for answer in cluster.adminRequests.removeExpired(now: now) { answer(.missing) }
+        for reader in cluster.readers where reader.deadline <= now {
             answer(reader.completion, .failure(.noLeader))
         }
-        cluster?.readers.removeAll { $0.deadline <= now }
+        cluster.readers.removeAll { $0.deadline <= now }
         // This member may not get at what it knows to be committed: its disk is full, or slow.
         for completion in waiting.removeExpired(now: now) { answer(completion, .failure(.noLeader)) }
     }
@@ -151,14 +145,16 @@ extension LogAppender {
 
     /// Sends what is to be sent. Entries go out while this member's own disk writes them.
     mutating func sendFrames(_ files: LogFiles) throws(StoreError) {
-        guard let send = cluster?.options.send else { return effects.messages.removeAll() }
         guard !effects.messages.isEmpty else { return }
-        let messages = effects.messages
-        effects.messages.removeAll(keepingCapacity: true)
-        for message in messages {
+        guard let send = cluster?.options.send else { return effects.messages.removeAll() }
+        var frames: [(bytes: [UInt8], member: UInt64, address: String)] = []
+        frames.reserveCapacity(effects.messages.count)
+        for message in exchange(&effects.messages, with: []) {
             guard let (frame, address) = try loop.frame(for: message, replica, files) else { continue }
-            send(frame.encoded(), message.to.number, address)
+            frames.append((frame.encoded(), message.to.number, address))
         }
+        // Without pauses between them, the network's thread wakes once.
+        for frame in frames { send(frame.bytes, frame.member, frame.address) }
         try performActions()
     }
 
@@ -279,75 +275,45 @@ extension LogAppender {
 
     /// Records the leader, and continues what waited for one.
     mutating func updateLeader() throws(StoreError) {
-        cluster?.faultCount += effects.faults.count
-        guard let work = cluster else { return }
+        guard let cluster else { return }
+        cluster.faultCount += effects.faults.count
         let leader = replica.raft.leader
-        let isAnother = leader != work.knownLeader
-        if isAnother || leader != nil && replica.raft.term != work.knownTerm {
-            cluster?.knownTerm = replica.raft.term
-            work.options.onLeaderChange(LeaderChange(from: work.knownLeader, replica))
+        let isAnother = leader != cluster.knownLeader
+        if isAnother || leader != nil && replica.raft.term != cluster.knownTerm {
+            cluster.knownTerm = replica.raft.term
+            cluster.options.onLeaderChange(LeaderChange(from: cluster.knownLeader, replica))
         }
-        cluster?.knownLeader = leader
+        cluster.knownLeader = leader
         if effects.concernsSnapshots {
             try run { loop, replica, core, effects in
                 loop.handleSnapshotOffers(&replica, &core, &effects)
             }
         }
-        publishStatus()
+        publishStatus(cluster)
         // After the status, from which the leader's work takes its term.
         let decidingTerm = replica.isDeciding ? replica.raft.term : nil
-        if decidingTerm != work.decidingTerm {
-            cluster?.decidingTerm = decidingTerm
-            work.options.onLeadership(decidingTerm != nil)
+        let isAnotherTerm = decidingTerm != cluster.decidingTerm
+        if isAnotherTerm {
+            cluster.decidingTerm = decidingTerm
+            cluster.options.onLeadership(decidingTerm != nil)
         }
-        guard let leader, isAnother || decidingTerm != work.decidingTerm else { return }
-        for completion in cluster?.forwarding.removeAsked(exceptOf: leader) ?? [] {
+        guard let leader, isAnother || isAnotherTerm else { return }
+        for completion in cluster.forwarding.removeAsked(exceptOf: leader) {
             answer(completion, .failure(.outcomeUnknown))
         }
-        let readers = work.readers
-        cluster?.readers = []
+        let readers = cluster.readers
+        cluster.readers = []
         for reader in readers { read(reader.completion) }
         guard leader != replica.id else { return }
-        for waiting in cluster?.forwarding.removeHeld() ?? [] { passOn(waiting) }
+        for waiting in cluster.forwarding.removeHeld() { passOn(waiting) }
     }
 
-    private func publishStatus() {
-        let members = replica.members
-        let status = MemberStatus(
-            cluster: members.cluster, me: replica.id.number,
-            leader: replica.raft.leader?.number, term: replica.raft.term.number,
-            members: members.list(replica.raft), committedIndex: replica.raft.committed.number,
-            lastIndex: replica.last.index.number, revision: .none, logBytes: 0,
-            comparedRevision: replica.revisionAgreed,
-            faultCount: cluster?.faultCount ?? 0, foreignPeers: cluster?.foreignPeers.keys.sorted() ?? [])
+    private func publishStatus(_ cluster: ClusterState) {
+        let status = StatusSnapshot(replica, faultCount: cluster.faultCount, foreignPeers: cluster.foreignPeers)
         let isNewest = replica.isAlone && replica.raft.isLeader && replica.published.term == replica.raft.term
         shared.state.withLock { state in
             state.status = status
             state.isNewest = isNewest
-        }
-    }
-}
-
-extension ClusterMembers {
-    fileprivate func list(_ raft: borrowing RaftMember) -> [MemberStatus.Member] {
-        var list = membership.members.map { id in
-            MemberStatus.Member(
-                number: id.number, name: addresses[id]?.name ?? "",
-                peerAddress: addresses[id]?.peer ?? "", isVoter: membership.isVoter(id),
-                isEstablishedVoter: raft.isEstablishedVoter(id))
-        }
-        list.setProgress(progress(raft))
-        return list
-    }
-}
-
-extension [MemberStatus.Member] {
-    mutating func setProgress(_ progress: [MemberProgress]) {
-        for known in progress {
-            guard let index = firstIndex(where: { $0.number == known.member.number }) else {
-                continue
-            }
-            self[index].progress = .init(entriesBehind: known.entriesBehind, isHeard: known.isHeard)
         }
     }
 }

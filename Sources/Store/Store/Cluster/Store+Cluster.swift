@@ -53,12 +53,8 @@ extension Store {
     /// How things stand with this member; nil for a store of one member. How far the others are is
     /// in it if this one leads.
     public var memberStatus: MemberStatus? {
-        shared.state.withLock { state in
-            var status = state.status
-            status?.revision = state.durable
-            status?.logBytes = state.segments.totalBytes
-            return status
-        }
+        let (snapshot, revision, logBytes) = shared.state.withLock { ($0.status, $0.durable, $0.segments.totalBytes) }
+        return snapshot?.status(revision: revision, logBytes: logBytes)
     }
 
     /// ``memberStatus`` with the leader's knowledge of the members, if the leader answers within five seconds.

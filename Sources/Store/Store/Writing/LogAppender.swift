@@ -34,7 +34,7 @@ struct LogAppender: ~Copyable {
     /// Written, and not synced yet.
     private(set) var unsynced: Segment?
     /// Nil for a store of one member.
-    var cluster: ClusterState?
+    let cluster: ClusterState?
     var loop: MemberLoop
 
     init(
@@ -315,8 +315,8 @@ struct LogAppender: ~Copyable {
         let (shared, files) = (shared, files)
         let dataBytes = try shared.state.withLock { state throws(StoreError) in
             try replica.publish(&state.core, files, &effects)
-            if cluster != nil {
-                answers += cluster?.forwarding.removeAnswered(through: replica.published.index, state.core) ?? []
+            if let cluster {
+                answers += cluster.forwarding.removeAnswered(through: replica.published.index, state.core)
             }
             state.publishedIndex = replica.published.index
             state.durable = state.core.published
