@@ -7,7 +7,9 @@ import threading
 
 import pytest
 
+from members import COLLECTION, Members, ask, connect
 from plane import make_key_and_certificate
+from production import is_populated
 from waiting import eventually
 
 
@@ -37,6 +39,10 @@ class Webhook(http.server.BaseHTTPRequestHandler):
     def refuse(self, request):
         allowed = request["object"].get("data", {}).get("colour") != "blue"
         self.answer(uid=request["uid"], allowed=allowed, status={"code": 403, "message": "no blue"})
+
+    def report(self, request):
+        self.on_report(request)
+        self.answer(uid=request["uid"], allowed=True)
 
     def hang(self, request):
         self.server.ending.wait()
@@ -127,3 +133,37 @@ def test_webhooks_in_simulated_pods_are_left_out(kubectl, namespace, configure):
     assert "are on simulated nodes, which run no containers" in create("at-once")
     eventually(lambda: kubectl.json("get", "endpoints", "hook", "-n", namespace)["subsets"])
     assert create("with-endpoints") == ""
+
+
+def test_an_update_without_a_change_is_repeated_only_if_its_object_was_outdated(tmp_path, webhooks, monkeypatch, request):
+    members = Members(tmp_path, 3).start()
+    request.addfinalizer(members.stop)
+    leader = members.planes[members.leader()]
+    eventually(lambda: is_populated(leader, "default"))
+    calls, interruptions = [], []
+
+    def put(plane, color):
+        status, answer = ask(connect(plane), "PUT", f"{COLLECTION}/a", {"metadata": {"name": "a"}, "data": {"color": color}})
+        assert status == 200, answer
+
+    def on_report(_, review):
+        calls.append(review["object"]["data"]["color"])
+        if interruptions:
+            put(leader, interruptions.pop())
+
+    monkeypatch.setattr(Webhook, "on_report", on_report, raising=False)
+    assert ask(connect(leader), "POST", COLLECTION, {"metadata": {"name": "a"}, "data": {"color": "red"}})[0] == 201
+    assert ask(connect(leader), "POST", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {
+        "metadata": {"name": "report"}, "webhooks": [{
+            "name": "report.example.com", "clientConfig": webhooks("report"), "sideEffects": "None",
+            "admissionReviewVersions": ["v1"], "timeoutSeconds": 30,
+            "matchConditions": [{"name": "a", "expression": "request.name == 'a'"}],
+            "rules": [{"operations": ["UPDATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}]}],
+    })[0] == 201
+    for plane in members.planes:
+        put(plane, "red")
+    assert calls == ["red"] * 3
+    interruptions.append("blue")
+    put(members.planes[members.leader()], "red")
+    assert calls[3:] == ["red", "blue", "red"]
+    assert ask(connect(leader), "GET", f"{COLLECTION}/a")[1]["data"] == {"color": "red"}

@@ -1,4 +1,5 @@
 import APIErrors
+import Store
 import StoreCore
 
 // In a cluster with several members, this one may be behind. A read without a resourceVersion returns the newest state
@@ -11,7 +12,8 @@ extension Registry {
     /// A change is first tried on the leader's local state, which is usually the newest. It can be outdated: the
     /// leader's own disk may be slower than a majority of the others, or it may have lost its leadership. The write of
     /// an object compares revisions, so an outdated read causes a conflict. A result that depends only on reads is
-    /// discarded, and the operation is repeated on the newest state.
+    /// discarded, and the operation is repeated on the newest state. As in Kubernetes, an update that changes nothing is
+    /// repeated only if its object was outdated.
     func executeOnNewest(_ action: Action, _ operation: Operation) async throws(APIError) -> Outcome {
         if operation.verb == .watch, operation.channel != .component, cutOffProblem != nil { throw .cutOff }
         if case .batch(let batch) = storage, let name = operation.name {
@@ -32,7 +34,22 @@ extension Registry {
         }
         guard answer.isOfReading(known) else { return try answer.get() }
         try await confirmNewest()
+        if case .objects = action, case .success(.object(let object, _)) = answer, try isCurrent(object, operation) {
+            return try answer.get()
+        }
         return try await executeWithinBudget(action, operation)
+    }
+
+    /// Whether an update or a patch has returned the version that is stored now.
+    private func isCurrent(_ object: EncodedObject, _ operation: Operation) throws(APIError) -> Bool {
+        guard operation.verb == .update || operation.verb == .patch, !operation.write.isDryRun,
+            let name = operation.name
+        else { return false }
+        do throws(StoreError) {
+            return try hub.store.uncheckedHead(of: key(operation, name: name))?.revision == object.revision
+        } catch {
+            throw APIError(store: error)
+        }
     }
 
     /// - Throws: 504 if `resourceVersion` is newer than this member's state.
