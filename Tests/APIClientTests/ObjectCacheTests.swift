@@ -107,6 +107,27 @@ struct ObjectCacheTests {
         #expect(names(cache, "web").isEmpty)
     }
 
+    @Test("moves an object between many values, which may repeat, as a new index would list it")
+    func manyValues() throws {
+        var random = SeededRandom(seed: Seeds.one(1))
+        var cache = ObjectCache()
+        let letters = ObjectIndex("letters", reading: .labels) { Self.app.values($0)[0].map(String.init) }
+        cache.add(letters)
+        var labels: [String: String] = [:]
+        for revision in UInt64(1)...1000 {
+            let name = "\(Int.random(in: 0..<3, using: &random))"
+            let count = Int.random(in: 0..<6, using: &random)
+            let label = (0..<count).map { _ in "\(Int.random(in: 0..<4, using: &random))" }.joined()
+            let change = try cache.put(pod(name, at: revision, label: label))
+            let both = (labels.updateValue(label, forKey: name) ?? "") + label
+            #expect(change.map { Set(cache.values(of: $0, inIndexAt: 0)) } == Set(both.map(String.init)))
+            for letter in "0123" {
+                let found = Set(cache.objects(letters, "\(letter)").map(\.knownTree.objectMeta.name))
+                #expect(found == Set(labels.filter { $0.value.contains(letter) }.keys))
+            }
+        }
+    }
+
     private struct Label: ObjectDigest {
         let text: String
         init(_ object: Message, _ stored: StoredObject) { text = object.objectMeta.labels["app"] ?? "" }

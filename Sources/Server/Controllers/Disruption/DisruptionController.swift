@@ -37,7 +37,9 @@ public struct DisruptionController: Controller {
                     && ObjectFields.ownerReferences.isSame(in: old, new)
             }
         }
-        staleLoop.reconciles(pods) { $0.new.flatMap(CoreV1.Pod.init).map(StaleDisruption.concerns) == true }
+        staleLoop.reconciles(pods, only: .disruptionTargets) {
+            $0.new.flatMap(CoreV1.Pod.init).map(StaleDisruption.concerns) == true
+        }
     }
 
     public func run() async {

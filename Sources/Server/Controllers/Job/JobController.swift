@@ -31,6 +31,7 @@ public struct JobController: Controller {
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         pods.objects.addIndex(.unsettledPodsOfJob)
+        pods.objects.addIndex(.failedPodsOfJob)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
         loop.reconciles(pods.owners).measuresProgress { [jobs = pods.owners] key in
             jobs.view(BatchV1.Job.self, key).map { job in
@@ -104,10 +105,9 @@ public struct JobController: Controller {
     /// Settled pods tell only the backoff, and whether a rule fails the Job.
     private func relevantPods(of job: BatchV1.Job) -> [CoreV1.Pod] {
         let mayFail: Bool = job.spec.podFailurePolicy?.rules.contains { $0.action == "FailJob" } == true
-        let values: [String] = [job.metadata.uid] + (mayFail ? [job.metadata.uid + "/failed"] : [])
-        // A pod can be settled between the two reads.
+        let indexes: [ObjectIndex] = [.unsettledPodsOfJob] + (mayFail ? [.failedPodsOfJob] : [])
         var seen: Set<String> = []
-        return values.flatMap { pods.objects.views(CoreV1.Pod.self, .unsettledPodsOfJob, $0) }
+        return indexes.flatMap { pods.objects.views(CoreV1.Pod.self, $0, job.metadata.uid) }
             .filter { !mayFail || seen.insert($0.metadata.uid).inserted }
     }
 

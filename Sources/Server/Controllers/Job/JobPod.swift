@@ -17,18 +17,28 @@ enum JobPodKey {
 
 extension ObjectIndex {
     /// Pods by the uid of their Job, except those that are settled: they have ended, the Job has counted them, and its
-    /// generated selector still selects them. A long Job has very many of these. Those that have failed have the value
-    /// `UID/failed`.
-    static let unsettledPodsOfJob: ObjectIndex = ObjectIndex(
-        "unsettled-job",
-        reading: ObjectFields("metadata.finalizers", "status.phase", of: CoreV1.Pod.messageType)
-            .union(.labels).union(.ownerReferences)
-    ) { object in
-        let pod: CoreV1.Pod = CoreV1.Pod(unchecked: object)
-        guard let owner = pod.metadata.controllerReference, owner.kind == "Job" else { return [] }
-        let isSettled: Bool =
-            !pod.isTracked && pod.hasEnded && pod.metadata.label("batch.kubernetes.io/controller-uid") == owner.uid
-        return !isSettled ? [owner.uid] : pod.phase == "Failed" ? [owner.uid + "/failed"] : []
+    /// generated selector still selects them. A long Job has very many of these.
+    static let unsettledPodsOfJob: ObjectIndex = podsOfJob(
+        only: .pods(
+            "unsettled",
+            reading: ObjectFields("metadata.finalizers", "status.phase", of: CoreV1.Pod.messageType)
+                .union(.labels).union(.ownerReferences)
+        ) { pod in
+            !pod.hasEnded || pod.isTracked
+                || pod.metadata.label("batch.kubernetes.io/controller-uid") != pod.metadata.controllerReference?.uid
+        })
+
+    /// Failed pods by the uid of their Job, settled or not.
+    static let failedPodsOfJob: ObjectIndex = podsOfJob(
+        only: .pods("failed", reading: ObjectFields("status.phase", of: CoreV1.Pod.messageType)) {
+            $0.phase == "Failed"
+        })
+
+    private static func podsOfJob(only filter: ObjectFilter) -> ObjectIndex {
+        ObjectIndex("\(filter.name)-job", reading: .ownerReferences, only: filter) { pod in
+            guard let owner = pod.objectMeta.controllerReference, owner.kind == "Job" else { return [] }
+            return [owner.uid]
+        }
     }
 }
 

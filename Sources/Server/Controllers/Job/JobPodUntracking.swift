@@ -9,11 +9,16 @@ struct JobPodUntracking: Sendable {
     private let writer: Writer
     private let pods: ControlledObjects<BatchV1.Job, CoreV1.Pod>
 
+    private static let tracking: ObjectFields = ObjectFields("metadata.finalizers", of: CoreV1.Pod.messageType)
+        .union(.ownerReferences)
+
     init(_ context: ControllerContext, _ pods: ControlledObjects<BatchV1.Job, CoreV1.Pod>) {
         loop = ControllerLoop(context, queue: "job-orphan-pod", workersMin: 128)
         writer = Writer(context)
         self.pods = pods
         loop.reconciles(pods.objects, only: .trackedPods) { change in
+            // The end of the Job is noticed below.
+            if let old = change.old, Self.tracking.isSame(in: old, change.object) { return false }
             guard let pod = change.new.flatMap(CoreV1.Pod.init), pod.isTracked else { return false }
             return Self.job(of: pod, in: pods.owners)?.isFinished ?? true
         }

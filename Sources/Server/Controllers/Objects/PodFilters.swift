@@ -35,12 +35,16 @@ extension ObjectFilter {
         "deleted", reading: ObjectFields("metadata.deletionTimestamp", of: CoreV1.Pod.messageType)
     ) { $0.metadata.isBeingDeleted }
 
+    static let disruptionTargets: ObjectFilter = pods(
+        "disruption", reading: ObjectFields("status.conditions", of: CoreV1.Pod.messageType)
+    ) { $0.status.conditions.find("DisruptionTarget") != nil }
+
     /// Pods with the finalizer of the Job controller.
     static let trackedPods: ObjectFilter = pods(
         "tracked", reading: ObjectFields("metadata.finalizers", of: CoreV1.Pod.messageType)
     ) { $0.isTracked }
 
-    private static func pods(
+    static func pods(
         _ name: String, reading inputs: ObjectFields, passes: @escaping @Sendable (CoreV1.Pod) -> Bool
     ) -> ObjectFilter {
         ObjectFilter(name, reading: inputs) { passes(CoreV1.Pod(unchecked: $0)) }

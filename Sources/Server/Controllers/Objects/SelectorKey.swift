@@ -8,19 +8,34 @@ struct SelectorKey: Hashable, Sendable {
     /// `namespace/key=value`
     let text: String
 
-    private init(_ namespace: String, _ pair: String) { text = "\(namespace)/\(pair)" }
-
     /// The key of a selector: the pair that the fewest objects have now. Any of them finds all that it selects.
     init(_ namespace: String, selector: [String: String], in index: ObjectIndex, of objects: Informer) {
-        let pairs = selector.map { SelectorKey(namespace, "\($0.key)=\($0.value)").text }.sorted()
-        text = objects.rarest(index, among: pairs) ?? SelectorKey(namespace, "*").text
+        let pairs = selector.map { Self.text(namespace, $0.key, $0.value) }.sorted()
+        text = objects.rarest(index, among: pairs) ?? namespace + "/*"
     }
 
-    /// The keys of all selectors that may select an object.
-    static func all(of object: Message) -> [SelectorKey] {
+    /// The texts of the keys of all selectors that may select an object, in the order of its labels.
+    static func texts(of object: Message) -> [String] {
         let metadata = object.objectMeta
         let namespace = metadata.namespace
-        return metadata.labels.map { SelectorKey(namespace, "\($0.key)=\($0.value)") } + [SelectorKey(namespace, "*")]
+        var texts: [String] = [namespace + "/*"]
+        guard case .map(let labels)? = metadata.tree["labels"] else { return texts }
+        texts.reserveCapacity(1 + labels.entries.count)
+        for label in labels.entries {
+            if case .string(let value) = label.value { texts.append(text(namespace, label.key, value)) }
+        }
+        return texts
+    }
+
+    private static func text(_ namespace: String, _ key: String, _ value: String) -> String {
+        var text: String = ""
+        text.reserveCapacity(namespace.utf8.count + key.utf8.count + value.utf8.count + 2)
+        text += namespace
+        text += "/"
+        text += key
+        text += "="
+        text += value
+        return text
     }
 }
 
@@ -36,12 +51,11 @@ extension Informer {
 
 extension ObjectIndex {
     /// Objects by each of their labels.
-    static let label = ObjectIndex("label", reading: .labels) { object in SelectorKey.all(of: object).map(\.text) }
+    static let label = ObjectIndex("label", reading: .labels) { SelectorKey.texts(of: $0) }
 
     /// Objects without a controller, by each of their labels.
-    static let uncontrolledLabel = ObjectIndex("uncontrolled-label", reading: .labels.union(.ownerReferences)) {
-        object in
-        let isControlled = object.objectMeta.controllerReference != nil
-        return isControlled ? [] : SelectorKey.all(of: object).map(\.text)
-    }
+    static let uncontrolledLabel = ObjectIndex(
+        "uncontrolled-label", reading: .labels,
+        only: ObjectFilter("uncontrolled", reading: .ownerReferences) { $0.objectMeta.controllerReference == nil }
+    ) { SelectorKey.texts(of: $0) }
 }

@@ -43,9 +43,15 @@ struct ObjectCache: Sendable {
             let (before, after) = (values(old), values(new))
             latest = after
             guard before != after else { return }
-            latest = before + after
-            remove(before, slot)
-            for value in after { slots[value, default: []].insert(slot) }
+            // Most values stay, as when a binding adds a pod's zone to its labels.
+            let head: Int = zip(before, after).prefix { $0 == $1 }.count
+            let tail: Int = zip(before[head...].reversed(), after[head...].reversed()).prefix { $0 == $1 }.count
+            if head + tail < before.count {
+                let gone: [String] = Array(Set(before[head...].dropLast(tail)).subtracting(after))
+                latest = gone + after
+                remove(gone, slot)
+            }
+            for value in after[head...].dropLast(tail) { slots[value, default: []].insert(slot) }
         }
 
         mutating func remove(_ version: Version, _ slot: Slot) {
