@@ -89,8 +89,8 @@ final class ControllerLoop: Sendable {
             if change.new == nil { self?.workers.endDelay(of: change.key) }
             if needsWork(change) { return [change.key] }
             // A last reconcile drops the reads of an object whose changes no longer arrive.
-            let hasLeft: Bool = change.new.map { filter?.passes($0) == false } ?? true
-            return hasLeft && self?.reads.withLock { $0[change.key] != nil } == true ? [change.key] : []
+            guard change.new == nil || filter != nil, self?.reads.withLock({ $0[change.key] }) != nil else { return [] }
+            return change.new.flatMap { filter?.passes($0) } == true ? [] : [change.key]
         }
     }
 

@@ -10,7 +10,7 @@ struct SelectorKey: Hashable, Sendable {
 
     /// The key of a selector: the pair that the fewest objects have now. Any of them finds all that it selects.
     init(_ namespace: String, selector: [String: String], in index: ObjectIndex, of objects: Informer) {
-        let pairs = selector.map { Self.text(namespace, $0.key, $0.value) }.sorted()
+        let pairs = selector.map { "\(namespace)/\($0.key)=\($0.value)" }.sorted()
         text = objects.rarest(index, among: pairs) ?? namespace + "/*"
     }
 
@@ -21,21 +21,21 @@ struct SelectorKey: Hashable, Sendable {
         var texts: [String] = [namespace + "/*"]
         guard case .map(let labels)? = metadata.tree["labels"] else { return texts }
         texts.reserveCapacity(1 + labels.entries.count)
+        // Appending to a string costs several times as much.
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(256)
+        bytes += namespace.utf8
+        bytes.append(UInt8(ascii: "/"))
+        let prefixCount: Int = bytes.count
         for label in labels.entries {
-            if case .string(let value) = label.value { texts.append(text(namespace, label.key, value)) }
+            guard case .string(let value) = label.value else { continue }
+            bytes.removeLast(bytes.count - prefixCount)
+            bytes += label.key.utf8
+            bytes.append(UInt8(ascii: "="))
+            bytes += value.utf8
+            texts.append(String(decoding: bytes, as: UTF8.self))
         }
         return texts
-    }
-
-    private static func text(_ namespace: String, _ key: String, _ value: String) -> String {
-        var text: String = ""
-        text.reserveCapacity(namespace.utf8.count + key.utf8.count + value.utf8.count + 2)
-        text += namespace
-        text += "/"
-        text += key
-        text += "="
-        text += value
-        return text
     }
 }
 
