@@ -13,7 +13,29 @@ import Testing
             services[name] = selector.isEmpty ? nil : selector
             index.update(service: name, in: "default", services[name])
             let expected = services.filter { LabelSelector(matching: $0.value).accepts(labels) }
-            #expect(index.serviceSelectors(matching: labels, in: "default") == expected)
+            #expect(index.serviceSelectors.matching(labels, in: "default").map(\.name.name) == expected.keys.sorted())
+        }
+    }
+
+    @Test func findsTheBudgetsThatAScanFinds() {
+        var random = SeededRandom(seed: Seeds.one(1))
+        var index = InterPodIndex()
+        var budgets: [PodName: LabelSelector] = [:]
+        for _ in 0..<2000 {
+            let name = PodName(random.pick(["x", "y"]), "\(random.below(8))")
+            let requirements = (0..<random.below(3)).map { _ in
+                LabelRequirement(
+                    random.pick(["a", "b"]), random.pick([.in, .in, .notIn, .exists, .doesNotExist]),
+                    random.pick([["1"], ["2"], ["1", "2"]]))
+            }
+            budgets[name] = random.below(4) == 0 ? nil : LabelSelector(requirements)
+            index.update(budget: name, budgets[name])
+            let labels = random.fewLabels()
+            let expected = budgets.filter { $0.key.namespace == "x" && $0.value.accepts(labels) }
+                .sorted { $0.key.name < $1.key.name }
+            let found = index.budgetSelectors.matching(labels, in: "x")
+            #expect(found.map(\.name) == expected.map(\.key))
+            #expect(found.map(\.selector) == expected.map(\.value))
         }
     }
 

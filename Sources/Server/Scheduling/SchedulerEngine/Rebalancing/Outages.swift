@@ -52,7 +52,7 @@ struct Outages {
                 selectors.contains { $0.value.isEmpty && PodName(namespace, $0.key) != ServiceEndpoints.apiService }
             }
         }
-        let isSelected: Bool = !engine.interPod.serviceSelectors(matching: pod.labels, in: pod.name.namespace).isEmpty
+        let isSelected: Bool = !engine.interPod.serviceSelectors.matching(pod.labels, in: pod.name.namespace).isEmpty
         guard isSelected || hasServiceWithoutSelector == true else { return nil }
         let text: String =
             "may be a Service's last endpoint, which is not checked; grant list and watch for endpointslices"
@@ -114,17 +114,14 @@ struct Outages {
 
     private mutating func groups(of pod: PodDescription, in engine: borrowing SchedulerEngine) -> [Group] {
         let namespace: String = pod.name.namespace
-        let services: [String: Labels] = engine.interPod.services[namespace] ?? [:]
-        let budgets: [String: LabelSelector] = engine.interPod.budgets[namespace] ?? [:]
-        guard !services.isEmpty || !budgets.isEmpty else { return [] }
         let key: Key = Key(namespace: namespace, labels: pod.labels)
         if let groups = known[key] { return groups }
         var groups: [Group] = []
-        for (name, selector) in engine.interPod.serviceSelectors(matching: pod.labels, in: namespace) {
-            groups.append(("Service \(namespace)/\(name)", LabelSelector(matching: selector)))
+        for (name, selector) in engine.interPod.serviceSelectors.matching(pod.labels, in: namespace) {
+            groups.append(("Service \(name)", selector))
         }
-        for (name, selector) in budgets where selector.accepts(pod.labels) {
-            groups.append(("PodDisruptionBudget \(namespace)/\(name)", selector))
+        for (name, selector) in engine.interPod.budgetSelectors.matching(pod.labels, in: namespace) {
+            groups.append(("PodDisruptionBudget \(name)", selector))
         }
         groups.sort { $1.title < $0.title }
         known[key] = groups

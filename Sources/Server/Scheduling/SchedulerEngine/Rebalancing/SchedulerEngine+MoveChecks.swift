@@ -114,7 +114,7 @@ extension SchedulerEngine {
         onOwnerOf pod: PodDescription, _ uid: String, surges: Bool, _ conditions: MoveConditions
     ) -> MoveVerdict? {
         let owner: OwnerDescription? = conditions.owners[uid]
-        var statuses = EvictionBudgets(budgets.filter { $0.value.selects(pod) })
+        let statuses = EvictionBudgets(budgets.filter { $0.value.selects(pod) })
         guard pod.isLongRunning, !statuses.releases(unready: pod) else { return nil }
         guard owner?.isSettled != false else { return .blocked("the workload of pod \(pod.name) is changing") }
         let replicas: Int =
@@ -141,7 +141,7 @@ extension SchedulerEngine {
         let local: [PodName: DisruptionBudget] = budgets.filter {
             $0.value.selects(pod) && !$0.value.selects(replacement)
         }
-        var statuses = EvictionBudgets(local)
+        let statuses = EvictionBudgets(local)
         if let obstacle = statuses.obstacle(to: pod) { return obstacle.message }
         guard pod.mobility.isReady, let (name, budget) = local.first else { return nil }
         let evicted = Set(reservations.places.values.map(\.move.uid))

@@ -61,7 +61,7 @@ struct TermIndex {
         let carriers = TermCarriers(term, weight: weight)
         carriers.count(node, 1)
         byKey[key] = carriers
-        if let label = Self.label(of: term) {
+        if let label = term.selector?.requiredLabel {
             byLabel[label, default: []].append(carriers)
         } else {
             others.append(carriers)
@@ -76,7 +76,7 @@ struct TermIndex {
         carriers.count(node, -1)
         guard carriers.byNode.isEmpty else { return false }
         byKey[key] = nil
-        if let label = Self.label(of: term) {
+        if let label = term.selector?.requiredLabel {
             if let index = byLabel[label]?.firstIndex(where: { $0 === carriers }) { byLabel[label]?.remove(at: index) }
             if byLabel[label]?.isEmpty == true { byLabel[label] = nil }
         } else if let index = others.firstIndex(where: { $0 === carriers }) {
@@ -93,11 +93,6 @@ struct TermIndex {
         }
         return found
     }
-
-    private static func label(of term: PodAffinityTerm) -> Label? {
-        let equality = term.selector?.requirements.first { $0.operator == .in && $0.values.count == 1 }
-        return equality.map { Label($0.key, $0.values[0]) }
-    }
 }
 
 /// The data for rules between pods, except ``PodCounters``: the topologies, the labels of namespaces, the selectors
@@ -106,9 +101,8 @@ struct InterPodIndex {
     var topologies = Topologies()
     private var labelsOfNamespace: [String: Labels] = [:]
     private(set) var services: [String: [String: Labels]] = [:]
-    /// Their names, by namespace and by the first label of their selector.
-    private var servicesByLabel: [String: [Label: Set<String>]] = [:]
-    private(set) var budgets: [String: [String: LabelSelector]] = [:]
+    private(set) var serviceSelectors: SelectorIndex = SelectorIndex()
+    private(set) var budgetSelectors: SelectorIndex = SelectorIndex()
     /// Required anti-affinity terms.
     private var antiAffinity = TermIndex()
     /// Terms that attract or repel pods in scores.
@@ -130,33 +124,16 @@ struct InterPodIndex {
     /// - Parameter selector: nil if the service was deleted or selects no pods.
     mutating func update(service name: String, in namespace: String, _ selector: Labels?) {
         guard services[namespace]?[name] != selector else { return }
-        if let label = services[namespace]?[name]?.sorted.first {
-            servicesByLabel[namespace]?.remove(name, from: label)
-        }
-        if let label = selector?.sorted.first {
-            servicesByLabel[namespace, default: [:]][label, default: []].insert(name)
-        }
+        serviceSelectors[PodName(namespace, name)] = selector.flatMap { $0.isEmpty ? nil : LabelSelector(matching: $0) }
         services[namespace, default: [:]][name] = selector
-        if services[namespace]?.isEmpty == true { (services[namespace], servicesByLabel[namespace]) = (nil, nil) }
+        if services[namespace]?.isEmpty == true { services[namespace] = nil }
         version += 1
-    }
-
-    /// Returns the selectors of the Services that select a pod, by name.
-    func serviceSelectors(matching labels: Labels, in namespace: String) -> [String: Labels] {
-        guard let selectors = services[namespace], let names = servicesByLabel[namespace] else { return [:] }
-        var found: [String: Labels] = [:]
-        for name in labels.sorted.flatMap({ names[$0] ?? [] })
-        where selectors[name]?.sorted.allSatisfy({ labels[$0.key] == $0.value }) == true {
-            found[name] = selectors[name]
-        }
-        return found
     }
 
     /// - Parameter selector: nil if the budget was deleted or selects no pods.
     mutating func update(budget: PodName, _ selector: LabelSelector?) {
-        guard budgets[budget.namespace]?[budget.name] != selector else { return }
-        budgets[budget.namespace, default: [:]][budget.name] = selector
-        if budgets[budget.namespace]?.isEmpty == true { budgets[budget.namespace] = nil }
+        guard budgetSelectors[budget] != selector else { return }
+        budgetSelectors[budget] = selector
         version += 1
     }
 
@@ -209,7 +186,8 @@ struct InterPodIndex {
         if key.isReplica, let owner = key.owner { return .owner(owner, namespace: key.namespace) }
         guard services[key.namespace] != nil else { return nil }
         if let known = podClass.group, known.version == version { return known.key }
-        let selectors = serviceSelectors(matching: key.labels, in: key.namespace).values
+        let selectors = serviceSelectors.matching(key.labels, in: key.namespace)
+            .compactMap { services[key.namespace]?[$0.name.name] }
         let merged = Labels(selectors.flatMap { $0.sorted.map { ($0.key, $0.value) } })
         let group: PodCounter.Key? =
             merged.isEmpty ? nil : .spread(LabelSelector(matching: merged), namespace: key.namespace)
@@ -223,11 +201,9 @@ struct InterPodIndex {
         if let known = podClass.workloads, known.version == version { return known.keys }
         let namespace: String = podClass.key.namespace
         let labels: Labels = podClass.key.labels
-        let ofBudgets = budgets[namespace, default: [:]].filter { $0.value.accepts(labels) }
-        let ofServices = serviceSelectors(matching: labels, in: namespace).mapValues(LabelSelector.init(matching:))
         var keys: [PodCounter.Key] = podClass.key.owner.map { [.owner($0, namespace: namespace)] } ?? []
-        for selectors in [ofBudgets, ofServices] {
-            for (_, selector) in selectors.sorted(by: { $0.key < $1.key }).prefix(Workload.selectorsMax) {
+        for index in [budgetSelectors, serviceSelectors] {
+            for (_, selector) in index.matching(labels, in: namespace).prefix(Workload.selectorsMax) {
                 let key: PodCounter.Key = .spread(selector, namespace: namespace)
                 if !keys.contains(key) { keys.append(key) }
             }

@@ -4,7 +4,7 @@ struct MoveBlockers {
     private var ofPods: [UInt64: [KeptNode.Cause]] = [:]
     /// The pods that are not terminating, by the UID of their controller.
     private var replicas: [String: (all: Int, ready: Int)] = [:]
-    private var budgets: EvictionBudgets
+    private let budgets: EvictionBudgets
     private var outages: Outages = Outages()
     private let limits: ConsolidationLimits
     private let facts: PlanFacts

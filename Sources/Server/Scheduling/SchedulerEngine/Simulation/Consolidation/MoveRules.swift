@@ -119,23 +119,19 @@ extension NodeDescription {
 
 /// Finds the PodDisruptionBudgets for which the Eviction API would reject an eviction now.
 struct EvictionBudgets {
-    private struct Key: Hashable {
-        var namespace: String
-        var labels: Labels
-    }
-
-    private let byNamespace: [String: [(key: PodName, value: DisruptionBudget)]]
-    private var known: [Key: [(key: PodName, value: DisruptionBudget)]] = [:]
+    private let all: [PodName: DisruptionBudget]
+    private var selectors: SelectorIndex = SelectorIndex()
 
     init(_ budgets: [PodName: DisruptionBudget]) {
-        byNamespace = Dictionary(grouping: budgets.sorted { $0.key.name < $1.key.name }, by: \.key.namespace)
+        all = budgets
+        for (name, budget) in budgets { selectors[name] = budget.selector }
     }
 
     /// Returns nil if the pod may be evicted.
     ///
     /// - Parameter replacement: The labels of one that is ready by then. It allows the budget that selects it one more
     ///   disruption.
-    mutating func obstacle(to pod: PodDescription, replacement: Labels? = nil) -> KeptNode.Cause? {
+    func obstacle(to pod: PodDescription, replacement: Labels? = nil) -> KeptNode.Cause? {
         let budgets = budgets(of: pod)
         guard let (name, budget) = budgets.first else { return nil }
         if budgets.count > 1 {
@@ -150,15 +146,11 @@ struct EvictionBudgets {
     }
 
     /// Whether a pod is not ready, and its budget always allows the eviction of such pods.
-    mutating func releases(unready pod: PodDescription) -> Bool {
+    func releases(unready pod: PodDescription) -> Bool {
         !pod.mobility.isReady && budgets(of: pod).first?.value.releasesUnreadyPods == true
     }
 
-    private mutating func budgets(of pod: PodDescription) -> [(key: PodName, value: DisruptionBudget)] {
-        guard let all = byNamespace[pod.name.namespace] else { return [] }
-        let key = Key(namespace: pod.name.namespace, labels: pod.labels)
-        let budgets = known[key] ?? all.filter { $0.value.selects(pod) }
-        known[key] = budgets
-        return budgets
+    private func budgets(of pod: PodDescription) -> [(key: PodName, value: DisruptionBudget)] {
+        selectors.matching(pod.labels, in: pod.name.namespace).compactMap { name, _ in all[name].map { (name, $0) } }
     }
 }
