@@ -37,12 +37,14 @@ final class ClassCache {
     fileprivate(set) weak var owner: PodClass?
     fileprivate(set) var demand: DemandCache?
     fileprivate(set) var requests: RequestCache?
-    fileprivate var lastUse: UInt64 = 0
+    /// Its index in ``ClassCaches``.
+    fileprivate let place: Int
     private let shape: Int
     /// Position in the table's changes up to which the cache is valid; nil if nothing was evaluated.
     private var position: UInt64?
 
-    fileprivate init(_ table: borrowing NodeTable) {
+    fileprivate init(_ table: borrowing NodeTable, place: Int) {
+        self.place = place
         shape = table.shape
         codes = Column(count: table.stride)
         feasible = Column(count: table.stride)
@@ -336,6 +338,8 @@ struct ClassCaches {
     static let cachesMax = 1024
 
     private var caches: [ClassCache] = []
+    /// By cache. Reading it from each cache would take longer than to evaluate the nodes.
+    private var lastUses: [UInt64] = []
     private var demands = DemandCaches()
     private var requests = RequestCaches()
     private var uses: UInt64 = 0
@@ -349,7 +353,7 @@ struct ClassCaches {
         let (demand, requests) = shared(by: pod, weights, table)
         let cache = find(pod, table)
         uses += 1
-        cache.lastUse = uses
+        lastUses[cache.place] = uses
         cache.synchronize(demand, requests, table)
         return cache
     }
@@ -375,16 +379,20 @@ struct ClassCaches {
             return cache
         }
         // All have the same shape.
-        if caches.first?.fits(table) == false { caches.removeAll() }
+        if caches.first?.fits(table) == false {
+            caches.removeAll()
+            lastUses.removeAll()
+        }
         let cache: ClassCache
         // Reading the owners is slow, and an unused cache soon is the least recently used one.
         if caches.count < Self.cachesMax, let unused = caches.first(where: { $0.owner == nil }) {
             cache = unused
         } else if caches.count < Self.cachesMax {
-            cache = ClassCache(table)
+            cache = ClassCache(table, place: caches.count)
             caches.append(cache)
+            lastUses.append(0)
         } else {
-            cache = caches.min { $0.lastUse < $1.lastUse } ?? ClassCache(table)
+            cache = caches[lastUses.min().flatMap(lastUses.firstIndex) ?? 0]
         }
         cache.assign(to: pod)
         return cache

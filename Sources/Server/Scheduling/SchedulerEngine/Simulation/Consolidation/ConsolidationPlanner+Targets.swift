@@ -63,23 +63,32 @@ extension ConsolidationPlanner {
 
     // MARK: Reasons
 
-    /// Why a pod that was lifted from a node has no target.
-    mutating func cause(ofStaying pod: PodEntry, on source: Int) -> KeptNode.Cause {
+    /// The rule that leaves a lifted pod without a target; nil if it lacks only room.
+    ///
+    /// - Parameter found: Its candidates, which have no node.
+    mutating func rule(keeping pod: PodEntry, on source: Int, _ found: Candidates) -> KeptNode.Cause? {
         let name: PodName = pod.description.name
         let demand: NodeDemand = pod.podClass.key.demand
         if let obstacle = demand.obstacle ?? demand.deviceObstacle {
             return .init(.pinned, pod: name, "could not be scheduled again: \(obstacle)")
         }
-        if let cause = candidates(for: pod, among: targets, except: [source]).cause { return cause }
+        if let cause = found.cause { return cause }
+        guard pod.podClass.rules.spread.contains(where: \.isOverNodes) else { return nil }
+        let cache: ClassCache = engine.evaluate(pod.podClass)
+        guard targets.contains(where: { $0 != source && cache.status(of: $0) == .spread }) else { return nil }
+        return .init(
+            .topologySpread, pod: name, "has a required spread over nodes, in which an emptied node still counts",
+            remedy: "raise maxSkew, or spread over zones instead")
+    }
+
+    /// Why a pod that was lifted from a node has no target.
+    private mutating func cause(ofStaying pod: PodEntry, on source: Int) -> KeptNode.Cause {
+        let found: Candidates = candidates(for: pod, among: targets, except: [source])
+        if let cause = rule(keeping: pod, on: source, found) { return cause }
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var nodesByStatus: [FilterStatus: (count: Int, example: Int)] = [:]
         for node in targets where node != source {
             nodesByStatus[cache.status(of: node), default: (0, node)].count += 1
-        }
-        if nodesByStatus[.spread] != nil, pod.podClass.rules.spread.contains(where: \.isOverNodes) {
-            return .init(
-                .topologySpread, pod: name, "has a required spread over nodes, in which an emptied node still counts",
-                remedy: "raise maxSkew, or spread over zones instead")
         }
         var text = limits.drainedNodes.isEmpty ? "fits on no other node in use" : "fits on no other node"
         // The nodes of other pools say nothing about why the pod's own pool has no place.
@@ -90,7 +99,7 @@ extension ConsolidationPlanner {
             let reasons: [String] = engine.table.reasons(for: usual.key, NodeTrial(usual.value.example), pod.podClass)
             text += ": \(reasons.first ?? RejectionText.narrowed)"
         }
-        return .init(.noRoom, pod: name, text)
+        return .init(.noRoom, pod: pod.description.name, text)
     }
 }
 

@@ -61,9 +61,8 @@ extension ConsolidationPlanner {
         var found: [(pod: PodEntry, cause: KeptNode.Cause)] = []
         for pod in pods where hasPlacementRules(pod.podClass) {
             trial.lift(pod, in: &engine)
-            if candidates(for: pod, among: targets, except: [node]).nodes.isEmpty {
-                found.append((pod, cause(ofStaying: pod, on: node)))
-            }
+            let places: Candidates = candidates(for: pod, among: targets, except: [node])
+            if places.nodes.isEmpty, let cause = rule(keeping: pod, on: node, places) { found.append((pod, cause)) }
             trial.undo(in: &engine)
         }
         return found.filter { $0.cause.remedy != nil }

@@ -42,17 +42,27 @@ struct SpreadGoal {
         private var counts: [Int]
         /// By the number of pods that a domain has, which is all that matters.
         private var known: [Int?: Int] = [:]
+        /// Spares the search for each further node of a domain.
+        private var byDomain: [Int?]
 
         fileprivate init(_ goal: SpreadGoal, _ counts: [Int]) {
             self.goal = goal
             self.counts = counts
+            byDomain = Array(repeating: nil, count: goal.topology.domainCount)
         }
 
         /// The pods in the node's domain; nil if that does not count.
         func pods(around node: Int) -> Int? { index(of: node).map { counts[$0] } }
 
         mutating func movesNeeded(withPodOn node: Int) -> Int {
-            let index: Int? = index(of: node)
+            let domain: Int = goal.topology.domain(of: node)
+            if let moves = byDomain[domain] { return moves }
+            let moves: Int = movesNeeded(withPodAt: index(of: node))
+            byDomain[domain] = moves
+            return moves
+        }
+
+        private mutating func movesNeeded(withPodAt index: Int?) -> Int {
             let count: Int? = index.map { counts[$0] }
             if let moves = known[count] { return moves }
             var more: [Int] = counts
