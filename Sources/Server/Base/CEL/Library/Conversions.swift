@@ -92,7 +92,9 @@ extension Library {
         case .int(let int): return .double(Double(int))
         case .uint(let uint): return .double(Double(uint))
         case .string(let text):
-            guard let double = Double(text) else { throw cannot("string", a[0], to: "double") }
+            // A number that is written with digits must not overflow.
+            guard let double = Double(text), !double.isInfinite || !text.utf8.contains(where: { 0x30...0x39 ~= $0 })
+            else { throw cannot("string", a[0], to: "double") }
             return .double(double)
         default: throw .noSuchOverload
         }
@@ -125,12 +127,14 @@ extension Library {
             guard let uint = UInt64(exactly: int) else { throw EvaluationError("unsigned integer overflow") }
             return .uint(uint)
         case .double(let double):
-            guard let uint = UInt64(exactly: double.rounded(.towardZero)) else {
+            guard double >= 0, let uint = UInt64(exactly: double.rounded(.towardZero)) else {
                 throw EvaluationError("unsigned integer overflow")
             }
             return .uint(uint)
         case .string(let text):
-            guard let uint = UInt64(text) else { throw cannot("string", a[0], to: "uint") }
+            guard let uint = UInt64(text), text.utf8.allSatisfy({ 0x30...0x39 ~= $0 }) else {
+                throw cannot("string", a[0], to: "uint")
+            }
             return .uint(uint)
         default: throw .noSuchOverload
         }
@@ -158,7 +162,12 @@ extension Library {
 
     /// `1.5s`.
     private static func seconds(_ nanoseconds: Int64) -> String {
-        (Double(nanoseconds) / 1_000_000_000).shown + "s"
+        guard (1..<1_000_000_000).contains(nanoseconds.magnitude) else {
+            return (Double(nanoseconds) / 1_000_000_000).shown + "s"
+        }
+        var digits = String(1_000_000_000 + nanoseconds.magnitude).dropFirst()
+        while digits.hasSuffix("0") { digits.removeLast() }
+        return "\(nanoseconds < 0 ? "-" : "")0.\(digits)s"
     }
 
     private static let duration: Function.Evaluate = { (a) throws(EvaluationError) in

@@ -120,18 +120,31 @@ extension Library {
     }
 
     private static func written(_ value: CELValue) throws(EvaluationError) -> String {
+        /// In a list or a map, a value is written as in an expression.
+        func literal(_ value: CELValue) throws(EvaluationError) -> String {
+            let text: String = try shown(value)
+            return switch value {
+            case .string: text.quotedForCEL
+            case .bytes: "b" + text.quotedForCEL
+            case .double(let double): double.isFinite ? fixed(double, 6).filter { $0 != "," } : text.quotedForCEL
+            case .timestamp: "timestamp(\(text.quotedForCEL))"
+            case .duration: "duration(\(text.quotedForCEL))"
+            default: text
+            }
+        }
         switch value {
         case .string(let text): return text
         case .null: return "null"
         case .type(let type): return type.plainName
         case .list(let list):
             var texts: [String] = []
-            for item in try list.items() { texts.append(try shown(item)) }
+            for item in try list.items() { texts.append(try literal(item)) }
             return "[\(texts.joined(separator: ", "))]"
         case .map(let map):
-            var texts: [String] = []
-            for entry in try map.entries() { texts.append("\(try shown(entry.key)): \(try shown(entry.value))") }
-            return "{\(texts.sorted { $0.precedes($1) }.joined(separator: ", "))}"
+            var entries: [(key: String, value: String)] = []
+            for entry in try map.entries() { entries.append((try literal(entry.key), try literal(entry.value))) }
+            let texts: [String] = entries.sorted { $0.key.precedes($1.key) }.map { "\($0.key):\($0.value)" }
+            return "{\(texts.joined(separator: ", "))}"
         default:
             guard let convert = conversions.functions["string"] else { throw .noSuchOverload }
             return try text(try convert([value]))

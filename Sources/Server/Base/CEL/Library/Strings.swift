@@ -60,7 +60,19 @@ extension Library {
             "jsonpatch.escapeKey": { (a) throws(EvaluationError) in
                 .string(try text(a[0]).replacing("~", with: "~0").replacing("/", with: "~1"))
             },
-            "strings.quote": { (a) throws(EvaluationError) in .string(try text(a[0]).quotedForCEL) },
+            "strings.quote": { (a) throws(EvaluationError) in
+                // Unlike Go's `%q`, it keeps all other characters.
+                let escapes: [Unicode.Scalar: Unicode.Scalar] = [
+                    "\u{7}": "a", "\u{8}": "b", "\u{c}": "f", "\n": "n", "\r": "r", "\t": "t", "\u{b}": "v",
+                    "\\": "\\", "\"": "\"",
+                ]
+                var quoted: [Unicode.Scalar] = ["\""]
+                for scalar in try scalars(a[0]) {
+                    if escapes[scalar] != nil { quoted.append("\\") }
+                    quoted.append(escapes[scalar] ?? scalar)
+                }
+                return .string(string(quoted) + "\"")
+            },
         ])
 
     // MARK: Regular expressions
@@ -120,9 +132,9 @@ extension Library {
     private static let indexOf: Function.Evaluate = { (a) throws(EvaluationError) in
         let (text, part) = (try scalars(a[0]), try scalars(a[1]))
         let start = a.count > 2 ? try number(a[2]) : 0
-        guard 0...text.count ~= start else { throw EvaluationError("index out of range: \(start)") }
         if part.isEmpty { return .int(Int64(start)) }
-        guard start + part.count <= text.count else { return .int(-1) }
+        guard start >= 0 else { throw EvaluationError("index out of range: \(start)") }
+        guard start <= text.count - part.count else { return .int(-1) }
         for index in start...(text.count - part.count) where text[index...].starts(with: part) {
             return .int(Int64(index))
         }
@@ -132,9 +144,9 @@ extension Library {
     private static let lastIndexOf: Function.Evaluate = { (a) throws(EvaluationError) in
         let (text, part) = (try scalars(a[0]), try scalars(a[1]))
         let last = a.count > 2 ? try number(a[2]) : text.count
-        guard 0...text.count ~= last else { throw EvaluationError("index out of range: \(last)") }
         if part.isEmpty { return .int(Int64(last)) }
-        guard part.count <= text.count else { return .int(-1) }
+        guard last >= 0 else { throw EvaluationError("index out of range: \(last)") }
+        guard part.count <= text.count, a.count == 2 || last < text.count else { return .int(-1) }
         for index in (0...min(last, text.count - part.count)).reversed() where text[index...].starts(with: part) {
             return .int(Int64(index))
         }

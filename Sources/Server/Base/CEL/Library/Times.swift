@@ -25,9 +25,9 @@ extension Library {
                 )
             }))
 
-    /// - Parameter zone: Nil for the offset that the time was written with.
+    /// - Parameter zone: Nil for UTC, whatever offset the time was written with.
     private static func part(_ name: String, of time: ZonedTime, zone: CELValue?) throws(EvaluationError) -> Int64 {
-        guard let zone else { return part(name, of: time.time, offset: time.offsetSeconds) }
+        guard let zone else { return part(name, of: time.time, offset: 0) }
         return part(name, of: time.time, offset: try offset(try text(zone), at: time.time))
     }
 
