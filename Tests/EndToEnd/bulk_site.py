@@ -2,7 +2,6 @@
 
 import base64
 import contextlib
-import http.client
 import http.server
 import json
 import ssl
@@ -11,6 +10,7 @@ import threading
 import bulk_service
 from bulk_operations import Operation
 from etcd import Etcd, serve
+from kept_connections import KeptConnections
 from members import Members
 from plane import UNVERIFIED, ControlPlane, make_key_and_certificate
 from waiting import PATIENCE_SECONDS
@@ -122,11 +122,10 @@ class Client:
 
     def __init__(self, plane, bulk, token="admin-token"):
         self.plane, self.bulk, self.token = plane, bulk, token
+        self.connections = KeptConnections(int(plane.url.rpartition(":")[2]), UNVERIFIED)
 
     def request(self, method, target, body=None, media_type="json"):
-        address = self.plane.url.removeprefix("https://")
-        connection = http.client.HTTPSConnection(address, context=UNVERIFIED, timeout=PATIENCE_SECONDS)
-        with contextlib.closing(connection):
+        with self.connections.borrow() as connection:
             headers = {"authorization": f"Bearer {self.token}", "content-type": f"application/{media_type}"}
             connection.request(method, target, None if body is None else json.dumps(body), headers)
             response = connection.getresponse()

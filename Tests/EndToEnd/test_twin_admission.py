@@ -1,6 +1,5 @@
 """The admission plugins that are off by default decide as kube-apiserver's do, with the same messages."""
 
-import http.client
 import http.server
 import json
 import random
@@ -122,14 +121,11 @@ def same(twins, method, path, body=None, user=None):
     """Returns the status, after comparing the error message or what the plugins can change."""
     results = []
     for cluster in twins.clusters:
-        connection = http.client.HTTPSConnection(
-            "127.0.0.1", cluster.port, context=cluster.tls, timeout=PATIENCE_SECONDS
-        )
         headers = {"Content-Type": MERGE if method == "PATCH" else JSON} | ({"Impersonate-User": user} if user else {})
-        connection.request(method, path, body and json.dumps(body), headers)
-        response = connection.getresponse()
-        result = json.load(response)
-        connection.close()
+        with cluster.connections.borrow() as connection:
+            connection.request(method, path, body and json.dumps(body), headers)
+            response = connection.getresponse()
+            result = json.load(response)
         changed = [result.get("spec", {}).get(field) for field in ("nodeSelector", "tolerations")]
         results.append((response.status, result.get("message"), result["metadata"].get("annotations"), changed))
     assert results[0] == results[1], body

@@ -1,12 +1,10 @@
 """Two control planes that get the same requests: Kubernetes' own and Martlet's."""
 
-import http.client
 import json
 import re
 from typing import NamedTuple
 
 from upstream import SERVER, MixedCluster
-from waiting import PATIENCE_SECONDS
 
 JSON, PROTOBUF = "application/json", "application/vnd.kubernetes.protobuf"
 MERGE, APPLY = "application/merge-patch+json", "application/apply-patch+yaml"
@@ -34,13 +32,12 @@ class Response(NamedTuple):
 
 
 def send(cluster, request):
-    connection = http.client.HTTPSConnection("127.0.0.1", cluster.port, context=cluster.tls, timeout=PATIENCE_SECONDS)
     body = request.body if request.body is None or isinstance(request.body, bytes) else json.dumps(request.body)
     headers = {"Content-Type": request.content_type, "Accept": request.accept, "User-Agent": "twins"}
-    connection.request(request.method, request.path, body, headers)
-    response = connection.getresponse()
-    text = response.read()
-    connection.close()
+    with cluster.connections.borrow() as connection:
+        connection.request(request.method, request.path, body, headers)
+        response = connection.getresponse()
+        text = response.read()
     if text.startswith(b"{"):
         text = json.JSONDecoder().raw_decode(text.decode())[0]
     warnings = response.headers.get_all("Warning") or []

@@ -14,10 +14,11 @@ import pytest
 from authorities import KUBEADM
 from encryption import write
 from evidence import note_response, open_log
+from kept_connections import KeptConnections
 from machine import Machine
 from members import free_ports
 from plane import BIN, CLIENTS, hand_over, ordinary_user
-from waiting import PATIENCE_SECONDS, eventually
+from waiting import eventually
 
 KUBERNETES = pathlib.Path(os.environ.get("MARTLET_KUBERNETES") or CLIENTS / "kubernetes/bin")
 SERVER, CONTROLLERS, SCHEDULER = COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -68,6 +69,7 @@ class MixedCluster(Machine):
             hand_over(folder, ordinary_user()["user"])
         self.tls = self.authority.trust_in(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
         self.tls.load_cert_chain(folder / "pki/admin.crt", folder / "pki/admin.key")
+        self.connections = KeptConnections(self.port, self.tls)
 
     def launch(self, name, maker, *flags, environment=None):
         """Starts `martlet`'s or `kubernetes`' component, or another program of Martlet."""
@@ -134,12 +136,12 @@ class MixedCluster(Machine):
         return eventually(revived_and_checked)
 
     def request(self, method, path, body=None):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls, timeout=PATIENCE_SECONDS)
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-        connection.request(method, path, body and json.dumps(body), {"Content-Type": kind})
-        response = connection.getresponse()
         try:
-            text = response.read()
+            with self.connections.borrow() as connection:
+                connection.request(method, path, body and json.dumps(body), {"Content-Type": kind})
+                response = connection.getresponse()
+                text = response.read()
         except http.client.IncompleteRead:
             # On a busy machine, kube-apiserver can cut off the response to an HTTP/1.1 write that it has proxied.
             if body and "/widgets" in path and self.running[SERVER].words[0].parent == KUBERNETES:
@@ -164,6 +166,7 @@ class MixedCluster(Machine):
         self.kubectl("apply", "--validate=false", "-f-", stdin=text)
 
     def close(self):
+        self.connections.close()
         for process in self.running.values():
             process.stop()
         self.etcd.stop()
