@@ -27,8 +27,6 @@ from plane import API_ONLY, TOKENS, UNVERIFIED, ControlPlane, make_key_and_certi
 from seeds import seeds
 from waiting import PATIENCE_SECONDS, eventually
 
-pytestmark = pytest.mark.self_checks
-
 STEPS = 60
 AGENT = "judge/1"
 PATCH_TYPES = {
@@ -356,6 +354,7 @@ def compare_read(rest, plain, step, resource, name):
     ]
 
 
+@pytest.mark.self_checks
 @pytest.mark.parametrize("seed", seeds([1, 2, 3]))
 def test_operations_have_the_same_effects(servers, seed):
     rest, plain, atomic = servers
@@ -378,6 +377,7 @@ def test_operations_have_the_same_effects(servers, seed):
     assert codes >= {200, 201, 403, 404}
 
 
+@pytest.mark.self_checks
 def test_every_writable_subresource_is_generated(servers):
     groups = [
         version["groupVersion"]
@@ -395,7 +395,7 @@ def test_every_writable_subresource_is_generated(servers):
     assert served - {"", "attach", "exec", "portforward", "proxy"} == SUBRESOURCES
 
 
-@pytest.fixture(scope="module", params=["one", "members", "etcd"])
+@pytest.fixture(scope="module", params=[pytest.param("one", marks=pytest.mark.self_checks), "members", "etcd"])
 def site(request, tmp_path_factory, bulk):
     with Site(tmp_path_factory.mktemp(request.param), bulk, request.param) as site:
         yield site

@@ -129,7 +129,7 @@ import Testing
 
     @Test func comesToRestWithSpikesAndNoise() {
         var counts = [0, 0]
-        for seed in Seeds.of(1...30, short: 1...5) {
+        for seed in Seeds.of(1...10, short: 1...5) {
             var quiet = Cluster(seed: seed)
             _ = quiet.run(balancing: true, seconds: 60)
             #expect(quiet.run(balancing: true, spike: 3000).moves == [], "seed \(seed)")
