@@ -1,0 +1,67 @@
+"""CEL expressions have the same values in the admission policies of kube-apiserver and of Martlet."""
+
+import pathlib
+
+from twins import Request, Twins, send
+from upstream import MixedCluster, needs_kubernetes
+from waiting import eventually
+
+LINES = pathlib.Path(__file__).with_name("twin-expressions.txt").read_text().splitlines()
+EXPRESSIONS = [line for line in LINES if line and not line.startswith("#")]
+#: docs/reference/api-differences.md lists them.
+DIFFERENT = {
+    "int('x')",
+    "'%f'.format([1])",
+    "'%d%%'.format([1, 2])",
+    "'%.2e'.format([0.00012])",
+    "double('1_0')",
+    "{'a': 1, 'a': 2}",
+    r"'α'.matches('\\p{Greek}')",
+    *(f"quantity('{text}').isInteger()" for text in ("1.5Gi", "2000m", "1.0")),
+}
+ADMISSION = "/apis/admissionregistration.k8s.io/v1"
+RULE = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
+
+
+def add_policy(cluster: MixedCluster, name: str, expression: str) -> bool:
+    """It rejects objects with the label `name`, and its message has the value. Returns whether it compiles."""
+    spec = {
+        "matchConstraints": {"resourceRules": [RULE], "objectSelector": {"matchLabels": {name: ""}}},
+        "validations": [{"expression": "false", "messageExpression": f"'<%s>'.format([dyn({expression})])"}],
+    }
+    metadata = {"name": name}
+    body = {"metadata": metadata, "spec": spec}
+    policy = send(cluster, Request("POST", f"{ADMISSION}/validatingadmissionpolicies", body))
+    assert policy.status in (201, 422), policy
+    if policy.status == 201:
+        binding = {"metadata": metadata, "spec": {"policyName": name, "validationActions": ["Deny"]}}
+        cluster.must("POST", f"{ADMISSION}/validatingadmissionpolicybindings", binding)
+    return policy.status == 201
+
+
+def value(cluster: MixedCluster, name: str) -> str:
+    body = {"metadata": {"name": "a", "labels": {name: ""}}}
+    path = "/api/v1/namespaces/default/configmaps?dryRun=All"
+    message = eventually(lambda: cluster.request("POST", path, body)[1]["message"]).partition("denied request: ")[2]
+    return "an error" if message == "failed expression: false" else message
+
+
+def values(cluster: MixedCluster) -> list[str]:
+    compiles = {f"e{number}": add_policy(cluster, f"e{number}", text) for number, text in enumerate(EXPRESSIONS)}
+    return [value(cluster, name) if is_valid else "invalid" for name, is_valid in compiles.items()]
+
+
+@needs_kubernetes
+def test_expressions_have_the_same_values(tmp_path):
+    twins = Twins(tmp_path)
+    try:
+        results = list(zip(EXPRESSIONS, *map(values, twins.clusters), strict=True))
+    finally:
+        twins.close()
+    assert sum(theirs.startswith("<") for _, theirs, _ in results) > 0.8 * len(results)
+    faults = [
+        f"{text}: {theirs} in Kubernetes, {ours} in Martlet"
+        for text, theirs, ours in results
+        if (theirs != ours) != (text in DIFFERENT)
+    ]
+    assert not faults, "\n".join(faults)
