@@ -1,6 +1,7 @@
 """CEL expressions have the same values in the admission policies of kube-apiserver and of Martlet."""
 
 import pathlib
+import re
 
 from twins import Request, Twins, send
 from upstream import MixedCluster, needs_kubernetes
@@ -19,6 +20,8 @@ DIFFERENT = {
     r"'α'.matches('\\p{Greek}')",
     *(f"quantity('{text}').isInteger()" for text in ("1.5Gi", "2000m", "1.0")),
 }
+#: Kubernetes accepts these functions from v1.35 on.
+NEWER = {text for text in EXPRESSIONS if re.search(r"\]\.(slice|flatten|distinct|sort|reverse)|lists\.range", text)}
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 RULE = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
 
@@ -55,13 +58,15 @@ def values(cluster: MixedCluster) -> list[str]:
 def test_expressions_have_the_same_values(tmp_path):
     twins = Twins(tmp_path)
     try:
+        minor = int(twins.clusters[0].get("/version")["minor"].rstrip("+"))
         results = list(zip(EXPRESSIONS, *map(values, twins.clusters), strict=True))
     finally:
         twins.close()
     assert sum(theirs.startswith("<") for _, theirs, _ in results) > 0.8 * len(results)
+    different = DIFFERENT | NEWER if minor < 35 else DIFFERENT
     faults = [
         f"{text}: {theirs} in Kubernetes, {ours} in Martlet"
         for text, theirs, ours in results
-        if (theirs != ours) != (text in DIFFERENT)
+        if (theirs != ours) != (text in different)
     ]
     assert not faults, "\n".join(faults)
