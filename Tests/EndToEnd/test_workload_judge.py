@@ -18,7 +18,7 @@ from twins import MAKERS, Twins
 from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
 from workload_site import Site, WatchedCluster, start_nodes
 
-#: The workloads that test_healthy_workloads.py lacks. MARTLET_SEEDS=0-13 runs each workload once.
+#: Those that test_healthy_workloads.py covers least. MARTLET_SEEDS=0-13 runs each workload once.
 SEEDS = seeds([1, 2, 4, 5, 8, 11, 13])
 #: More seeds at once make the rounds so long that no pod is short-lived.
 BATCH = 7
