@@ -161,7 +161,7 @@ targets += group(
         module("Wire", uses: "CSchema CYAML Encodings Saturating"),
         module("KubernetesViews", uses: "Wire", unoptimized),
         module("Kubernetes", uses: "KubernetesViews Wire"),
-        module("APIErrors", uses: "Encodings Kubernetes Wire"),
+        module("APIErrors", uses: "Kubernetes Wire"),
         module("SetupNodes", uses: "Kubernetes Wire"),
     ])
 

@@ -1,4 +1,3 @@
-import Encodings
 public import Wire
 
 /// An invalid value that an error can contain.
@@ -43,33 +42,5 @@ extension Value {
 
 extension String {
     /// The text in the format of Go's `%q`.
-    public var goQuoted: String { quoted { $0.value < 0x20 || $0.value == 0x7F ? goEscape($0) : nil } }
-
-    private func quoted(_ escape: (Unicode.Scalar) -> String?) -> String {
-        var result = "\""
-        for scalar in unicodeScalars {
-            if scalar == "\"" || scalar == "\\" {
-                result.unicodeScalars.append("\\")
-                result.unicodeScalars.append(scalar)
-            } else if let escaped = escape(scalar) {
-                result += escaped
-            } else {
-                result.unicodeScalars.append(scalar)
-            }
-        }
-        return result + "\""
-    }
-}
-
-private func goEscape(_ scalar: Unicode.Scalar) -> String {
-    switch scalar.value {
-    case 7: "\\a"
-    case 8: "\\b"
-    case 9: "\\t"
-    case 10: "\\n"
-    case 11: "\\v"
-    case 12: "\\f"
-    case 13: "\\r"
-    default: "\\x" + Hexadecimal.text(UInt64(scalar.value), digits: 2)
-    }
+    public var goQuoted: String { quoted }
 }

@@ -49,21 +49,3 @@ extension LabelSelector.Requirement {
         "\(field): Invalid value: \(goQuoted(value)): \(problems.joined(separator: "; "))"
     }
 }
-
-/// Quotes as Go's `%q` does. All characters of the text must be printable or control characters.
-public func goQuoted(_ text: String) -> String {
-    var quoted = "\""
-    for scalar in text.unicodeScalars {
-        switch scalar {
-        case "\"", "\\": quoted += "\\\(scalar)"
-        case "\n": quoted += "\\n"
-        case "\r": quoted += "\\r"
-        case "\t": quoted += "\\t"
-        case "\0"..<" ", "\u{7F}":
-            let hex = String(scalar.value, radix: 16)
-            quoted += "\\x\(hex.utf8.count == 1 ? "0" : "")\(hex)"
-        default: quoted.unicodeScalars.append(scalar)
-        }
-    }
-    return quoted + "\""
-}
