@@ -1,20 +1,40 @@
 """CEL expressions have the same values in the admission policies of kube-apiserver and of Martlet."""
 
 import pathlib
+import random
 import re
 
+from seeds import seeds
 from twins import Request, Twins, send
 from upstream import MixedCluster, needs_kubernetes
 from waiting import eventually
 
 LINES = pathlib.Path(__file__).with_name("twin-expressions.txt").read_text().splitlines()
-EXPRESSIONS = [line for line in LINES if line and not line.startswith("#")]
+FORMATS_PER_SEED = 10
+#: Blocks in which Go's and Swift's versions of Unicode have the same characters.
+CODE_POINTS = [range(0x80), range(0x80, 0x400), range(0x2000, 0x2070)]
+
+
+def random_format(chance: random.Random) -> str:
+    """A call of `format` with numbers of any size, numbers close to a tie, and characters of any category."""
+    decimals = chance.randint(0, 20)
+    tie = (chance.randrange(10 ** min(decimals + 4, 15)) + 0.5) / 10**decimals
+    number = chance.choice([-1, 1]) * chance.random() * 10.0 ** chance.randint(-30, 30)
+    text = "".join(f"\\u{chance.choice(chance.choice(CODE_POINTS)):04x}" for _ in range(4))
+    clauses = f"%.{decimals}f %.{decimals}f %.{decimals}e %s %s"
+    return f"'{clauses}'.format([{tie!r}, {number!r}, {number!r}, [{number!r}], ['{text}']])"
+
+
+CHANCES = [random.Random(seed) for seed in seeds([1])]
+EXPRESSIONS = [
+    *(line for line in LINES if line and not line.startswith("#")),
+    *(random_format(chance) for chance in CHANCES for _ in range(FORMATS_PER_SEED)),
+]
 #: docs/reference/api-differences.md lists them.
 DIFFERENT = {
     "int('x')",
     "'%f'.format([1])",
     "'%d%%'.format([1, 2])",
-    "'%.2e'.format([0.00012])",
     "double('1_0')",
     "{'a': 1, 'a': 2}",
     r"'α'.matches('\\p{Greek}')",

@@ -7,10 +7,10 @@ extension Library {
         guard case .list(let list) = a[1] else { throw .noSuchOverload }
         var arguments = try list.items()[...]
         var result = ""
-        var rest = try text(a[0])[...]
-        while let character = rest.popFirst() {
-            guard character == "%" else {
-                result.append(character)
+        var rest = try text(a[0]).unicodeScalars[...]
+        while let scalar = rest.popFirst() {
+            guard scalar == "%" else {
+                result.unicodeScalars.append(scalar)
                 continue
             }
             if rest.first == "%" {
@@ -20,20 +20,21 @@ extension Library {
             }
             var precision: Int?
             if rest.first == "." {
-                let digits = rest.dropFirst().prefix { $0.isASCII && $0.isNumber }
-                precision = Int(digits) ?? 0
+                let digits = rest.dropFirst().prefix { $0 >= "0" && $0 <= "9" }
+                precision = Int(String(digits)) ?? 0
                 rest = rest.dropFirst(1 + digits.count)
             }
             guard let clause = rest.popFirst() else { throw EvaluationError("unexpected end of string") }
             guard let argument = arguments.popFirst() else {
                 throw EvaluationError("index \(try list.items().count) out of range")
             }
-            result += try formatted(argument, clause, precision)
+            result += try formatted(argument, Character(clause), precision)
         }
         return .string(result)
     }
 
     private static let precisionMax = 1000
+    private static let specialNumbers: [String: Double] = ["NaN": .nan, "Infinity": .infinity, "-Infinity": -.infinity]
 
     private static func formatted(_ value: CELValue, _ clause: Character, _ precision: Int?)
         throws(EvaluationError) -> String
@@ -53,8 +54,17 @@ extension Library {
         case ("x", .uint(let uint)), ("X", .uint(let uint)): return String(uint, radix: 16, uppercase: clause == "X")
         case ("x", .string(let text)), ("X", .string(let text)): return hex(Array(text.utf8), clause == "X")
         case ("x", .bytes(let bytes)), ("X", .bytes(let bytes)): return hex(bytes, clause == "X")
-        case ("f", .double(let double)): return fixed(double, digits)
-        case ("e", .double(let double)): return scientific(double, digits)
+        case ("f", .double(let double)):
+            let text: String = double.localized(decimals: digits)
+            try EvaluationError.charge(steps: 0, bytes: 4 * text.utf8.count)
+            return text
+        case ("e", .double(let double)):
+            // Kubernetes uses this clause's precision as a minimum width.
+            let text: String = double.localizedWithExponent
+            return String(repeating: " ", count: max(0, digits - text.unicodeScalars.count)) + text
+        case ("f", .string(let text)), ("e", .string(let text)):
+            guard let double = specialNumbers[text] else { fallthrough }
+            return try formatted(.double(double), clause, precision)
         default:
             guard let rule = rules[clause] else {
                 throw EvaluationError("could not parse formatting clause: unrecognized formatting clause \"\(clause)\"")
@@ -78,40 +88,6 @@ extension Library {
         isUpper ? Hexadecimal.encode(bytes).uppercased() : Hexadecimal.encode(bytes)
     }
 
-    /// Formats as in American English: `1,234.50`.
-    private static func fixed(_ number: Double, _ digits: Int) -> String {
-        guard number.isFinite, number.magnitude < 1e18 else { return number.shown }
-        let precise = min(digits, 18)
-        var scale: Double = 1
-        for _ in 0..<precise { scale *= 10 }
-        guard (number.magnitude * scale).isFinite, number.magnitude * scale < 1e36 else { return number.shown }
-        let scaled = Int128((number.magnitude * scale).rounded(.toNearestOrEven))
-        let (whole, fraction) = scaled.quotientAndRemainder(dividingBy: Int128(scale))
-        let sign = number < 0 ? "-" : ""
-        let figures = Array(String(whole))
-        let grouped = figures.indices.reduce(into: "") { text, index in
-            if index > 0, (figures.count - index) % 3 == 0 { text.append(",") }
-            text.append(figures[index])
-        }
-        if digits == 0 { return "\(sign)\(grouped)" }
-        let text = String(fraction)
-        return "\(sign)\(grouped).\(String(repeating: "0", count: precise - text.count))\(text)"
-            + String(repeating: "0", count: digits - precise)
-    }
-
-    private static let superscripts = Array("⁰¹²³⁴⁵⁶⁷⁸⁹")
-
-    /// Formats with an exponent: `1.50×10⁰³`.
-    private static func scientific(_ number: Double, _ digits: Int) -> String {
-        guard number.isFinite, number != 0 else { return number == 0 ? fixed(0, digits) + "×10⁰⁰" : number.shown }
-        var (mantissa, exponent) = (number, 0)
-        while mantissa.magnitude >= 10 { (mantissa, exponent) = (mantissa / 10, exponent + 1) }
-        while mantissa.magnitude < 1 { (mantissa, exponent) = (mantissa * 10, exponent - 1) }
-        let figures = String(abs(exponent)).compactMap(\.wholeNumberValue)
-        let power = String(((figures.count < 2 ? [0] : []) + figures).map { superscripts[$0] })
-        return "\(fixed(mantissa, digits))×10\(exponent < 0 ? "⁻" : "")\(power)"
-    }
-
     /// The clause `%s`.
     private static func shown(_ value: CELValue) throws(EvaluationError) -> String {
         let text = try written(value)
@@ -122,15 +98,18 @@ extension Library {
     private static func written(_ value: CELValue) throws(EvaluationError) -> String {
         /// In a list or a map, a value is written as in an expression.
         func literal(_ value: CELValue) throws(EvaluationError) -> String {
-            let text: String = try shown(value)
-            return switch value {
-            case .string: text.quotedForCEL
-            case .bytes: "b" + text.quotedForCEL
-            case .double(let double): double.isFinite ? fixed(double, 6).filter { $0 != "," } : text.quotedForCEL
-            case .timestamp: "timestamp(\(text.quotedForCEL))"
-            case .duration: "duration(\(text.quotedForCEL))"
-            default: text
-            }
+            let text: String = try written(value)
+            let literal: String =
+                switch value {
+                case .string: text.quotedForCEL
+                case .bytes: "b" + text.quotedForCEL
+                case .double(let double): double.isFinite ? double.printed(decimals: 6) : text.quotedForCEL
+                case .timestamp: "timestamp(\(text.quotedForCEL))"
+                case .duration: "duration(\(text.quotedForCEL))"
+                default: text
+                }
+            try EvaluationError.charge(steps: 4, bytes: 4 * literal.utf8.count)
+            return literal
         }
         switch value {
         case .string(let text): return text

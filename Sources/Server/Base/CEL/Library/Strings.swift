@@ -61,11 +61,6 @@ extension Library {
                 .string(try text(a[0]).replacing("~", with: "~0").replacing("/", with: "~1"))
             },
             "strings.quote": { (a) throws(EvaluationError) in
-                // Unlike Go's `%q`, it keeps all other characters.
-                let escapes: [Unicode.Scalar: Unicode.Scalar] = [
-                    "\u{7}": "a", "\u{8}": "b", "\u{c}": "f", "\n": "n", "\r": "r", "\t": "t", "\u{b}": "v",
-                    "\\": "\\", "\"": "\"",
-                ]
                 var quoted: [Unicode.Scalar] = ["\""]
                 for scalar in try scalars(a[0]) {
                     if escapes[scalar] != nil { quoted.append("\\") }
@@ -74,6 +69,11 @@ extension Library {
                 return .string(string(quoted) + "\"")
             },
         ])
+
+    /// What `strings.quote` escapes. Unlike Go's `%q`, it keeps all other characters.
+    private static let escapes: [Unicode.Scalar: Unicode.Scalar] = [
+        "\u{7}": "a", "\u{8}": "b", "\u{c}": "f", "\n": "n", "\r": "r", "\t": "t", "\u{b}": "v", "\\": "\\", "\"": "\"",
+    ]
 
     // MARK: Regular expressions
 
