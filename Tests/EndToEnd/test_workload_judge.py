@@ -28,6 +28,9 @@ ROUND_SECONDS_MIN = 1
 SHARE_MIN = 0.8
 #: It is clearly behind if that happens in so many rounds of a window. Timers with another phase explain fewer.
 BEHIND_ROUNDS, WINDOW_ROUNDS = 13, 15
+#: The default of --node-monitor-grace-period. For so long after their start, Martlet's controllers evict no pod
+#: from a node that is not ready. The rounds begin after that.
+NODE_GRACE_SECONDS = 50
 
 
 def workload_of(seed: int):
@@ -39,6 +42,7 @@ class Side:
 
     def __init__(self, cluster, maker: str, batch: list[int]):
         cluster.use(CONTROLLERS, maker, "--allocate-node-cidrs=false")
+        self.grace_ends = time.monotonic() + NODE_GRACE_SECONDS
         cluster.use(SCHEDULER, maker)
         self.watched = WatchedCluster(cluster)
         start_nodes(self.watched, "shared-", 3, "shared")
@@ -63,6 +67,7 @@ def play(twins: Twins, batch: list[int]) -> dict[int, list[list[int]]]:
     counts = {seed: [[], []] for seed in batch}
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         sides = list(pool.map(Side, twins.clusters, MAKERS, [batch, batch]))
+        time.sleep(max(0, max(side.grace_ends for side in sides) - time.monotonic()))
         began = time.monotonic()
         for number in range(ROUNDS):
             list(pool.map(Side.act, sides))
