@@ -173,7 +173,8 @@ extension Library {
     private static let duration: Function.Evaluate = { (a) throws(EvaluationError) in
         switch a[0] {
         case .duration: return a[0]
-        case .int(let nanoseconds): return .duration(nanoseconds)
+        // Kubernetes declares this conversion, but has no unit for the number.
+        case .int: throw cannot("int", a[0], to: "google.protobuf.Duration")
         case .string(let text):
             do { return .duration(try GoDuration(parsing: text).nanoseconds) } catch {
                 throw cannot("string", a[0], to: "google.protobuf.Duration")

@@ -1,3 +1,4 @@
+import Glibc
 internal import Wire
 
 extension Library {
@@ -27,8 +28,8 @@ extension Library {
 
     /// - Parameter zone: Nil for UTC, whatever offset the time was written with.
     private static func part(_ name: String, of time: ZonedTime, zone: CELValue?) throws(EvaluationError) -> Int64 {
-        guard let zone else { return part(name, of: time.time, offset: 0) }
-        return part(name, of: time.time, offset: try offset(try text(zone), at: time.time))
+        guard let zone else { return try part(name, of: time.time, offset: 0) }
+        return try part(name, of: time.time, offset: offset(text(zone), at: time.time))
     }
 
     private static func part(_ name: String, ofDuration nanoseconds: Int64) throws(EvaluationError) -> Int64 {
@@ -41,30 +42,21 @@ extension Library {
         }
     }
 
-    private static func part(_ name: String, of time: Timestamp, offset: Int64) -> Int64 {
-        let local = Timestamp(seconds: time.seconds + offset, nanoseconds: time.nanoseconds)
-        let text = Array(local.rfc3339.utf8)  // 2006-01-02T15:04:05Z
-        func number(_ range: Range<Int>) -> Int64 {
-            range.reduce(0) { text.indices.contains($1) ? $0 * 10 + Int64(text[$1]) - 0x30 : $0 }
-        }
-        let days = (local.seconds - (local.seconds % 86400 + 86400) % 86400) / 86400
+    private static func part(_ name: String, of time: Timestamp, offset: Int64) throws(EvaluationError) -> Int64 {
+        var seconds = time_t(time.seconds + offset)
+        var local = unsafe tm()
+        guard unsafe gmtime_r(&seconds, &local) != nil else { throw EvaluationError("timestamp overflow") }
         switch name {
-        case "getFullYear": return number(0..<4)
-        case "getMonth": return number(5..<7) - 1
-        case "getDayOfMonth": return number(8..<10) - 1
-        case "getDate": return number(8..<10)
-        case "getDayOfWeek": return ((days + 4) % 7 + 7) % 7
-        case "getDayOfYear":
-            let year = number(0..<4)
-            let isLeap = year % 4 == 0 && year % 100 != 0 || year % 400 == 0
-            let before: [Int64] = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334]
-            let month = Int(number(5..<7))
-            return (before.indices.contains(month - 1) ? before[month - 1] : 0) + number(8..<10) - 1
-                + (isLeap && month > 2 ? 1 : 0)
-        case "getHours": return number(11..<13)
-        case "getMinutes": return number(14..<16)
-        case "getSeconds": return number(17..<19)
-        default: return Int64(local.nanoseconds) / 1_000_000
+        case "getFullYear": return unsafe Int64(local.tm_year) + 1900
+        case "getMonth": return unsafe Int64(local.tm_mon)
+        case "getDayOfMonth": return unsafe Int64(local.tm_mday) - 1
+        case "getDate": return unsafe Int64(local.tm_mday)
+        case "getDayOfWeek": return unsafe Int64(local.tm_wday)
+        case "getDayOfYear": return unsafe Int64(local.tm_yday)
+        case "getHours": return unsafe Int64(local.tm_hour)
+        case "getMinutes": return unsafe Int64(local.tm_min)
+        case "getSeconds": return unsafe Int64(local.tm_sec)
+        default: return Int64(time.nanoseconds) / 1_000_000
         }
     }
 
