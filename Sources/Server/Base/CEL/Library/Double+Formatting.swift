@@ -21,14 +21,14 @@ extension Double {
     /// The number as in American English, with six decimals and an exponent: `1.234500×10⁰³`.
     var localizedWithExponent: String {
         withSign {
-            let text: String = $0.printed("%.*e", 6)
-            let exponent: [Character] = text.drop { $0 != "e" }.compactMap { Self.superscripts[$0] }
-            return "\(text.prefix { $0 != "e" })×10\(String(exponent))"
+            let text = $0.printed("%.*e", 6).unicodeScalars
+            let exponent = text.drop { $0 != "e" }.compactMap { Self.superscripts[$0] }
+            return "\(String(text.prefix { $0 != "e" }))×10\(String(String.UnicodeScalarView(exponent)))"
         }
     }
 
-    private static let superscripts: [Character: Character] = Dictionary(
-        uniqueKeysWithValues: zip("-0123456789", "⁻⁰¹²³⁴⁵⁶⁷⁸⁹"))
+    private static let superscripts: [Unicode.Scalar: Unicode.Scalar] = Dictionary(
+        uniqueKeysWithValues: zip("-0123456789".unicodeScalars, "⁻⁰¹²³⁴⁵⁶⁷⁸⁹".unicodeScalars))
 
     private func withSign(_ finiteMagnitude: (Double) -> String) -> String {
         if isNaN { return "NaN" }
