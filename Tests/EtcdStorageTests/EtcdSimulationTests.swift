@@ -7,7 +7,7 @@ struct EtcdSimulationTests {
     @Test("keep the store's guarantees, and recover")
     func guarantees() throws {
         var counts: [String: Int] = [:]
-        let seeds: [UInt64] = Seeds.of(0..<300)
+        let seeds: [UInt64] = Seeds.of(0..<600, short: 0..<30)
         for seed in seeds {
             let world = EtcdWorld(seed: seed)
             if seeds.count == 1 { world.trace = { print($0) } }
