@@ -664,12 +664,22 @@ extension Target {
     }
 }
 
+/// The tests of the modules that have none of their own name.
+let testedBy: [String: String] = [
+    "APIErrors": "API", "Affinity": "SchedulerPlugin", "Authentication": "AccessControl",
+    "Authorization": "AccessControl", "BinPacking": "SchedulerPlugin", "Checksum": "StoreCore", "InProcess": "API",
+    "Kubernetes": "Wire", "KubernetesViews": "Wire", "Monitoring": "API", "Registry": "API", "SPDY": "API",
+    "Spread": "SchedulerPlugin", "StrategyHost": "SchedulerPlugin", "StrategyKit": "SchedulerPlugin", "Threads": "API",
+    "WebSockets": "API", "WireProgram": "Martlet",
+]
+
 // SwiftPM builds all tests into one file. `tools/test MODULE` sets this variable, which leaves only what the tests of
-// the named modules need. For a module without tests of its own, these are the tests that import it.
+// the named modules need. For test support and modules in C, these are the tests that import them.
 if let modules = Context.environment["MARTLET_TESTED_MODULE"], !modules.isEmpty {
     var needed: Set<String> = []
     for module in modules.split(separator: " ").map(String.init) {
-        let own = targets.filter { $0.isTest && $0.name.lowercased() == module.lowercased() + "tests" }
+        let name = (testedBy[module] ?? module) + "Tests"
+        let own = targets.filter { $0.isTest && $0.name.lowercased() == name.lowercased() }
         needed.formUnion((own.isEmpty ? targets.filter { $0.isTest && $0.used.contains(module) } : own).map(\.name))
     }
     for target in targets.reversed() where needed.contains(target.name) {
