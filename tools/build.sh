@@ -45,8 +45,10 @@ open_cache() {
         -regex '.*/build-[0-9a-f]{16}' -mtime "+$cache_days_max" -exec rm -rf {} +
 }
 
-announce_first_build() { # configuration duration
-    [ -e "$cache/$1/.build/$1/libmartlet-spread.so" ] || say "the first $1 build takes $2; later runs reuse it"
+has_build() { [ -e "$cache/$1/.build/$2/martlet" ]; } # name configuration
+
+announce_first_build() { # name configuration duration
+    has_build "$1" "$2" || say "the first $2 build takes $3; later runs reuse it"
 }
 
 # Runs a command in a directory of the cache, which other checkouts cannot use meanwhile.
@@ -115,16 +117,23 @@ swift_build() { # argument...
 }
 
 # Compiling whole modules saves a quarter of the first build's CPU time. Compiling by file keeps more cores busy, and
-# repeats much less after an edit. A change of the mode compiles everything again, so the cache remembers it.
-swift_build_debug() { # argument...
-    case ${MARTLET_INCREMENTAL:-} in
-    0 | 1) echo "$MARTLET_INCREMENTAL" >incremental ;;
-    '') [ -s incremental ] || echo "$(($(nproc) >= 4))" >incremental ;;
+# repeats much less after an edit. Neither mode can use the other's results, so each has its own directory in the cache.
+# Sets `debug` to the name of that directory.
+choose_debug_build() {
+    local default=0
+    if [ "$(nproc)" -ge 4 ] || has_build incremental debug; then default=1; fi
+    case ${MARTLET_INCREMENTAL:-$default} in
+    0) debug=whole-modules ;;
+    1) debug=incremental ;;
     *) fail "MARTLET_INCREMENTAL must be 0 or 1" ;;
     esac
+}
+
+swift_build_debug() { # argument...
     local -x MARTLET_LEAN_TESTS=1
     # Larger batches parse a module less often.
-    if [ "$(<incremental)" = 1 ]; then swift_build -Xswiftc -driver-batch-size-limit -Xswiftc 100 "$@"
+    if [ "${debug:?is set by choose_debug_build}" = incremental ]; then
+        swift_build -Xswiftc -driver-batch-size-limit -Xswiftc 100 "$@"
     else
         swift_build -Xswiftc -whole-module-optimization -Xswiftc -no-emit-module-separately-wmo \
             -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -disable-batch-mode "$@"

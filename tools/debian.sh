@@ -41,7 +41,3 @@ fetch_program() { # suite package folder program
     cp "$folder/apt/root/usr/bin/$program" "$folder/$program" || return 1
     rm -rf "$folder/apt"
 }
-
-fetch_kubectl() { # suite package folder
-    fetch_program "$1" "$2" "$3" kubectl
-}

@@ -4,6 +4,7 @@
 : "${here:?is the checkout}"
 # A test that takes longer is considered to hang.
 test_seconds_max=900
+unit_tests=.build/debug/martletPackageTests.xctest
 
 swift_build_tests() {
     # SwiftPM's own entry point needs an index to look for XCTest cases, of which there are none.
@@ -11,13 +12,29 @@ swift_build_tests() {
     swift_build_debug --build-tests
 }
 
-build_tests() {
-    copy_sources
-    swift_build_tests
-    [ -z "${MARTLET_TESTED_MODULE:-}" ] || return 0
-    # The programs and strategies that end-to-end tests start.
+# The programs and strategies that end-to-end tests start.
+copy_programs() {
     local libraries=(.build/debug/libmartlet-*.so)
     copy_products debug martlet martlet-nodes martlet-wire record-history "${libraries[@]##*/}"
+}
+
+build_programs() {
+    copy_sources
+    swift_build_debug
+    copy_programs
+}
+
+build_tests() {
+    copy_sources
+    if [ -z "${MARTLET_TESTED_MODULE:-}" ]; then
+        swift_build_tests
+        copy_programs
+        return
+    fi
+    # A package without tests builds too, and would leave the program with the tests of an earlier run.
+    rm -f "$unit_tests"
+    swift_build_tests
+    [ -f "$unit_tests" ] || fail "no unit test imports $MARTLET_TESTED_MODULE: run a file of Tests/EndToEnd instead"
 }
 
 # Shows failures at once, and only counts the rest.
@@ -44,7 +61,7 @@ run_unit_tests() { # --filter or --skip, with a regular expression...
     local -x SWIFT_DETERMINISTIC_HASHING=1 NO_COLOR=1
     # These suites have no input without the recordings.
     [ -n "${MARTLET_SHARED:-}" ] || set -- "$@" --skip 'WireTests\.(RoundTripTests|TranscodeFixtureTests)'
-    "$here/tools/watchdog" "$test_seconds_max" "$here/tools/shard-tests" "$PWD/.build/debug/martletPackageTests.xctest" "$@" \
+    "$here/tools/watchdog" "$test_seconds_max" "$here/tools/shard-tests" "$PWD/$unit_tests" "$@" \
         | filter_build_output | tee "$log" | filter_test_output || status=$?
     [ -z "${REWRITE_CASES:-}" ] || rsync --recursive --checksum --existing --include '*/' --include 'Cases/**' \
         --exclude '*' Tests "$here"

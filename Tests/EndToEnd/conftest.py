@@ -1,6 +1,6 @@
 """What the tests with real clients share: the fixtures that every file can use.
 
-MARTLET_CLIENTS is the folder with the clients; tools/test sets it.
+MARTLET_CLIENTS is the folder with the clients, which clients.py fetches.
 """
 import os
 import re
@@ -8,13 +8,14 @@ import zlib
 
 import pytest
 
+import clients
 import evidence
 import order
 import scratch
 import seeds
 import skips
 from etcd import Etcd
-from kubectl import KUBECTLS, Kubectl
+from kubectl import KUBECTL_VERSIONS, Kubectl
 from members import ask, connect
 from plane import ELECTION_TIMEOUT, ControlPlane
 from production import is_populated, shared_plane
@@ -25,6 +26,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "release: needs the optimized binary or its packages")
     config.addinivalue_line("markers", "self_checks: also runs on a debug build, which checks its shortcuts")
     config.addinivalue_line("markers", "debug: runs only on a debug build, for its fault injection or self-checks")
+    config.pluginmanager.register(clients)
     config.pluginmanager.register(order)
     config.pluginmanager.register(scratch)
     config.pluginmanager.register(seeds)
@@ -88,7 +90,7 @@ def plane(tmp_path_factory):
         yield plane
 
 
-@pytest.fixture(params=list(KUBECTLS))
+@pytest.fixture(params=KUBECTL_VERSIONS)
 def kubectl(request, plane):
     return Kubectl(plane, version=request.param)
 

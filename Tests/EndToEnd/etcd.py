@@ -6,9 +6,10 @@ import signal
 import subprocess
 import urllib.request
 
+from clients import fetch
 from evidence import open_log
 from members import free_ports
-from plane import CLIENTS, ControlPlane
+from plane import ControlPlane
 from waiting import PATIENCE_SECONDS, eventually
 
 VERSIONS = ("3.4", "3.5")
@@ -26,7 +27,7 @@ class Etcd:
             self.flags += ["--cert-file", pki / "server.crt", "--key-file", pki / "server.key", "--client-cert-auth",
                            "--trusted-ca-file", pki / "ca.crt"]
             self.identity = ["--cacert", pki / "ca.crt", "--cert", pki / "client.crt", "--key", pki / "client.key"]
-        self.programs = CLIENTS / f"etcd-{version}"
+        self.programs = fetch(f"etcd-{version}")
         ports = free_ports(2 * members)
         self.clients, self.peers = ports[:members], ports[members:]
         self.processes = [None] * members

@@ -6,18 +6,15 @@ import subprocess
 
 import pytest
 
+from clients import fetch
 from evidence import note_response
-from plane import CLIENTS
 from waiting import PATIENCE_SECONDS
 
-KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-new/kubectl"}
+KUBECTL_VERSIONS = ("1.20", "new")
 
 
 def kubectl_program(version="new"):
-    """Skips the test if that version is missing."""
-    if not KUBECTLS[version].exists():
-        pytest.skip(f"kubectl {version} could not be fetched")
-    return KUBECTLS[version]
+    return fetch(f"kubectl-{version}") / "kubectl"
 
 
 class Kubectl:

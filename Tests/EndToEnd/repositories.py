@@ -13,7 +13,7 @@ from plane import BIN, CLIENTS
 from skips import MACHINE
 
 RENDERERS = CLIENTS / "renderers/bin"
-needs_renderers = pytest.mark.skipif(not RENDERERS.exists(), reason="Helm and kustomize could not be fetched")
+needs_renderers = pytest.mark.clients("renderers")
 
 
 LANDLOCK_CREATE_RULESET = 444

@@ -15,8 +15,9 @@ import shlex
 import signal
 import subprocess
 
+from clients import fetch
 from evidence import open_log
-from plane import BIN, CLIENTS, ROOT
+from plane import BIN, ROOT
 
 BASH = ["bash", "-euo", "pipefail", "-c"]
 
@@ -59,7 +60,7 @@ class Shell:
 
     def __init__(self, folder, replace=None, **environment):
         self.folder, self.replace, self.servers = folder, dict(replace or {}), []
-        path = f"{BIN.resolve()}:{CLIENTS.resolve() / 'kubectl-new'}:{os.environ['PATH']}"
+        path = f"{BIN.resolve()}:{fetch('kubectl-new')}:{os.environ['PATH']}"
         self.environment = {"PATH": path, "HOME": folder, "SWIFT_BACKTRACE": "enable=no", **environment}
 
     def __enter__(self):

@@ -13,7 +13,7 @@ import threading
 import pytest
 import yaml
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from plane import ROOT
 from waiting import KUBECTL_TIMEOUT, eventually
 
@@ -73,7 +73,7 @@ def test_the_cluster_outlives_the_step(job, archive):
     assert job.read("GITHUB_OUTPUT").keys() == ACTION["outputs"].keys()
 
     def kubectl(*words):
-        return subprocess.run([KUBECTLS["new"], *words], env={**job.read("GITHUB_ENV"), "HOME": job.directory},
+        return subprocess.run([kubectl_program(), *words], env={**job.read("GITHUB_ENV"), "HOME": job.directory},
                               check=True, stdout=subprocess.PIPE, text=True).stdout
 
     kubectl("--namespace=shop", "wait", "deployments", "--all", "--for=condition=Available", KUBECTL_TIMEOUT)

@@ -3,11 +3,11 @@
 import re
 import subprocess
 
-import pytest
 import yaml
 
 from dead_webhook import add_dead_webhook
-from plane import CLIENTS, ROOT, ControlPlane
+from clients import fetch
+from plane import ROOT, ControlPlane
 
 FILE = ROOT / "examples/monitoring/alerts.yaml"
 RULES = {rule["alert"]: rule for group in yaml.safe_load(FILE.read_text())["groups"] for rule in group["rules"]}
@@ -17,9 +17,7 @@ DROPPED = re.compile("etcd_(debugging|disk|server)")
 
 
 def promtool(*words):
-    program = CLIENTS / "promtool/promtool"
-    if not program.exists():
-        pytest.skip("promtool could not be fetched")
+    program = fetch("promtool") / "promtool"
     done = subprocess.run([program, *words], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 

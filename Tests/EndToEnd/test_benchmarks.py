@@ -40,6 +40,7 @@ def test_similar_pods_and_jobs_follow_recipes_with_the_production_settings(tmp_p
 
 
 @pytest.mark.release
+@pytest.mark.clients("valgrind")
 def test_production_requests_cost_what_is_recorded(tmp_path):
     if platform.machine() != "x86_64":
         skip_on_this_machine("has other instructions than x86-64")

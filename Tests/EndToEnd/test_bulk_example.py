@@ -1,11 +1,14 @@
 """The C client in examples/bulk, built as its README says."""
 import subprocess
 
+import pytest
+
 from plane import ROOT, ControlPlane
 from production import is_populated
 from waiting import eventually
 
 
+@pytest.mark.clients("protobuf-c")
 def test_the_c_example_creates_pods(tmp_path):
     subprocess.run(["make", "-s", "-C", ROOT / "examples/bulk/c", f"BUILD={tmp_path}", "CFLAGS=-Wall -Wextra -Werror"],
                    check=True)

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from kubelet import ENDLESS
 from kubelet_node import kubelet as kubelet
 from kubelet_node import patch
@@ -51,7 +51,7 @@ def test_commands_run_in_a_pod(pod, plane, kubectl, kubelet, speaks_websocket):
     failed = pod("exec", "web", "--", "false")
     assert failed.returncode == 3 and "exit code 3" in failed.stderr
     commands = [method for method, path, _ in kubelet.seen if path.startswith("/exec/")][-3:]
-    assert commands == ["GET" if speaks_websocket and kubectl.program == KUBECTLS["new"] else "POST"] * 3
+    assert commands == ["GET" if speaks_websocket and kubectl.program == kubectl_program() else "POST"] * 3
 
 
 def test_files_are_copied_from_a_pod(pod, tmp_path):

@@ -7,7 +7,6 @@ import subprocess
 
 import pytest
 
-import browser
 from console import Console, Page, install_strategies
 from kubelet import Kubelet
 from plane import BIN, ControlPlane, make_key_and_certificate
@@ -15,7 +14,7 @@ from ports import free_ports
 from production import is_populated
 from waiting import PATIENCE_SECONDS, eventually
 
-pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
+pytestmark = pytest.mark.clients("chromium")
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
 
 

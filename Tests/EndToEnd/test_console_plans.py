@@ -5,14 +5,13 @@ from collections import Counter
 
 import pytest
 
-import browser
 from console import Console, Page, install_strategies, start_demo
 from moving import Cluster
 from plane import ControlPlane
 from upstream import SERVER, MixedCluster, needs_kubernetes
 from waiting import eventually
 
-pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
+pytestmark = pytest.mark.clients("chromium")
 POLICY = "/apis/scheduling.martlet.dev/v1/schedulingpolicies/default"
 CARD = ".strategy[data-key=bin-packing]"
 TARGETS = "dialog .plan > .scroll tbody td:last-child"

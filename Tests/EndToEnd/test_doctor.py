@@ -5,6 +5,7 @@ import signal
 import subprocess
 from pathlib import Path
 
+import pytest
 import yaml
 
 from dead_webhook import WEBHOOKS, add_dead_webhook
@@ -114,6 +115,7 @@ def test_a_name_that_the_certificate_lacks_and_overlapping_ranges_are_reported(t
     assert "alias.test" not in network
 
 
+@pytest.mark.clients("iproute2")
 def test_a_new_cluster_avoids_the_machines_network_and_a_later_overlap_is_reported(tmp_path):
     if subprocess.run(["unshare", "--net", "--pid", "--fork", "--mount-proc", "true"], check=False).returncode:
         skip_on_this_machine("gives the tests no network namespace")

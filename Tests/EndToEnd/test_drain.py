@@ -15,7 +15,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from kubectl import KUBECTLS, Kubectl
+from kubectl import Kubectl, kubectl_program
 from moving import APPS, BUDGETS, PODS, START_DELAY, Cluster, Object, app, is_ready
 from plane import BIN, ROOT, ControlPlane
 from upstream import COMPONENTS, MixedCluster, needs_kubernetes
@@ -81,7 +81,7 @@ class Site(Cluster):
         listed = eventually(lambda: served(by_name(found := self.must("GET", SLICES))) >= set(names) and found)
         slices, lost = by_name(listed), set()
         path = f"{SLICES}?watch=1&resourceVersion={listed['metadata']['resourceVersion']}"
-        command = [KUBECTLS["new"], "--kubeconfig", self.kubeconfig, "get", "--raw", path]
+        command = [kubectl_program(), "--kubeconfig", self.kubeconfig, "get", "--raw", path]
 
         def follow() -> None:
             for event in map(json.loads, watch.stdout):
@@ -231,7 +231,7 @@ def test_the_kubectl_plugin_names_missing_permissions(site: Site, tmp_path: path
     config["users"][0]["user"]["as"] = "visitor"
     (tmp_path / "config").write_text(json.dumps(config))
     environment = {**os.environ, "PATH": str(tmp_path), "KUBECONFIG": str(tmp_path / "config")}
-    command = [KUBECTLS["new"], "martlet", "rebalance"]
+    command = [kubectl_program(), "martlet", "rebalance"]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert done.returncode == 1 and "list nodes" in done.stderr and "create pods/eviction" in done.stderr
 

@@ -47,7 +47,7 @@ from joining import STORE, address, server, wait_for_voters
 from kubectl import Kubectl
 from plane import API_ONLY, BIN, ELECTION_TIMEOUT, ControlPlane
 from seeds import are_all
-from upstream import CONTROLLERS, SERVER, MixedCluster
+from upstream import CONTROLLERS, SERVER, MixedCluster, needs_kubernetes
 from waiting import PATIENCE_SECONDS, eventually
 
 #: Each key type, shape and form occurs at least once. `Profile` explains them.
@@ -65,6 +65,7 @@ PROFILES = [
 SERVED = PROFILES if are_all() else PROFILES[::2]
 P256 = Profile("p256", "root", "traditional")
 MAKERS = ["martlet", "kubernetes"] if os.environ.get("MARTLET_JUDGE_AUTHORITIES") else ["martlet"]
+pytestmark = [needs_kubernetes] if "kubernetes" in MAKERS else []
 #: Martlet's and Kubernetes' components get their files by flags. `martlet serve` finds them in its data directory.
 INSTALLATIONS = [*MAKERS, "serve"]
 TLS_VERSIONS = (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from plane import API_ONLY, BIN, ControlPlane
 from upstream import SERVER, MixedCluster, needs_kubernetes
 from waiting import PATIENCE_SECONDS
@@ -160,7 +160,7 @@ def test_an_unreadable_object_is_named_and_hides_no_other(cluster, request):
     warning = "ControllerRevision default/deep is left out, because it cannot be read"
     text = run("martlet-wire", "export", "controllerrevisions", "--kubeconfig", kubeconfig)
     assert warning in text and "name: plain" in text
-    text = run("martlet", "dev", "--from", kubeconfig, "--", KUBECTLS["new"], "get", "--raw", revisions)
+    text = run("martlet", "dev", "--from", kubeconfig, "--", kubectl_program(), "get", "--raw", revisions)
     assert warning in text and '"name":"plain"' in text
 
 

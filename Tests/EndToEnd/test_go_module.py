@@ -8,17 +8,15 @@ import subprocess
 import pytest
 
 from bulk_trial import run_trial
-from plane import BIN, CLIENTS, ROOT
+from clients import fetch
+from plane import BIN, ROOT
 from ports import free_ports
-
-DEBIAN = CLIENTS / "go/usr"
 
 
 @pytest.fixture(scope="module")
 def run(tmp_path_factory):
     """Runs a command in a copy of the module, with the manual's program in `example` and the trial's in `trial`."""
-    if not (CLIENTS / "go/version").exists():
-        pytest.skip("Go could not be fetched")
+    debian = fetch("go") / "usr"
     workspace = tmp_path_factory.mktemp("go")
     module = shutil.copytree(ROOT / "packaging/go", workspace / "src/martlet.dev/bulk")
     (example,) = re.findall(r"```go\n(.*?)```", (ROOT / "docs/bulk.md").read_text(), re.DOTALL)
@@ -27,9 +25,9 @@ def run(tmp_path_factory):
     (module / "trial").mkdir()
     shutil.copy(ROOT / "Tests/EndToEnd/create_jobs.go", module / "trial")
     environment = os.environ | {
-        "PATH": f"{BIN}:{DEBIAN}/lib/go/bin:{os.environ['PATH']}",
-        "GOROOT": f"{DEBIAN}/lib/go",
-        "GOPATH": f"{workspace}:{DEBIAN}/share/gocode",
+        "PATH": f"{BIN}:{debian}/lib/go/bin:{os.environ['PATH']}",
+        "GOROOT": f"{debian}/lib/go",
+        "GOPATH": f"{workspace}:{debian}/share/gocode",
         "GO111MODULE": "off",
         "GOENV": "off",
         "CGO_ENABLED": "0",

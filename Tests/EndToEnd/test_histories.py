@@ -16,6 +16,7 @@ def run(*words):
     return subprocess.run([sys.executable, "-B", PROGRAM, *words], capture_output=True, text=True)
 
 
+@pytest.mark.clients("iproute2", "nftables")
 @pytest.mark.parametrize("seed", seeds([1]))
 def test_histories_of_members_that_are_killed_paused_and_parted_are_as_promised(seed):
     # A debug build on a busy machine takes its time.

@@ -11,7 +11,7 @@ import tarfile
 import pytest
 import yaml
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from plane import BIN
 
 NODE = {
@@ -154,17 +154,20 @@ def names(output):
 
 
 @pytest.mark.parametrize(
-    "command, flag, rest",
+    "command, flag",
     [
-        ("martlet-wire decode", "-f", []),
-        ("martlet-wire encode --validate=strict", "-f", []),
-        ("martlet-wire validate -o junit", "-f", []),
-        ("martlet scheduler replay --strategy spread --json", "--from", []),
-        ("martlet dev", "--from", ["--", KUBECTLS["new"], "get", "pods"]),
+        ("martlet-wire decode", "-f"),
+        ("martlet-wire encode --validate=strict", "-f"),
+        ("martlet-wire validate -o junit", "-f"),
+        ("martlet scheduler replay --strategy spread --json", "--from"),
     ],
 )
-def test_every_form_is_read(inputs, command, flag, rest):
-    assert names(run(*command.split(), *inputs(flag), *rest).stdout) == NAMES
+def test_every_form_is_read(inputs, command, flag):
+    assert names(run(*command.split(), *inputs(flag)).stdout) == NAMES
+
+
+def test_dev_reads_every_form(inputs):
+    assert names(run("martlet", "dev", *inputs("--from"), "--", kubectl_program(), "get", "pods").stdout) == NAMES
 
 
 def test_advise_and_submit_read_each_object_once(inputs, plane):
@@ -185,7 +188,7 @@ def test_a_compressed_snapshot_is_not_taken_for_a_dump(inputs, tmp_path):
     assert json.loads(run("martlet", "scheduler", "advise", "--json", "--from", path).stdout)["runningPods"] == len(
         NAMES
     )
-    assert names(run("martlet", "dev", "--from", path, "--", KUBECTLS["new"], "get", "pods").stdout) == NAMES
+    assert names(run("martlet", "dev", "--from", path, "--", kubectl_program(), "get", "pods").stdout) == NAMES
     assert b"is a snapshot" in run("martlet-wire", "decode", "-f", path, status=65).stderr
 
 
@@ -297,7 +300,7 @@ def test_a_kustomization_is_rendered_or_rejected(tmp_path, plane):
     assert b"app is a kustomization" in run(*submit, tmp_path, status=65).stderr
     assert b"unpack it first" in run(*submit, "-", input=tar({"app/kustomization.yaml": ""}), status=65).stderr
     assert b"on the PATH" in run(*submit, tmp_path / "app", env={"PATH": str(tmp_path)}, status=66).stderr
-    run(*submit, tmp_path / "app", env={"PATH": str(KUBECTLS["new"].parent)})
+    run(*submit, tmp_path / "app", env={"PATH": str(kubectl_program().parent)})
     assert plane.get("/apis/apps/v1/namespaces/default/deployments/blue-web")["spec"]["paused"]
 
 

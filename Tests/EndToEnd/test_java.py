@@ -7,12 +7,9 @@ import re
 import shutil
 import subprocess
 
-import pytest
-
+from clients import fetch
 from members import free_ports
-from plane import CLIENTS, ControlPlane
-
-JARS = CLIENTS / "fabric8"
+from plane import ControlPlane
 
 
 def write_key_as_earlier_versions_did(kubeconfig):
@@ -24,8 +21,7 @@ def write_key_as_earlier_versions_did(kubeconfig):
 
 
 def test_the_kubeconfigs_of_new_and_existing_data_directories_work(tmp_path):
-    if not JARS.exists():
-        pytest.skip("fabric8's client could not be fetched")
+    jars = fetch("fabric8")
     (port,) = free_ports(1)
     plane = ControlPlane(tmp_path, "--listen", f"127.0.0.1:{port}", "--disable", "controllers,scheduler").start()
     kubeconfig = pathlib.Path(plane.kubeconfig)
@@ -42,5 +38,5 @@ def test_the_kubeconfigs_of_new_and_existing_data_directories_work(tmp_path):
     java = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", f"-Djava.io.tmpdir={tmp_path}"]
     # The client would obey variables for proxies and for other clusters.
     environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
-    done = subprocess.run([*java, "-cp", JARS / "*", program, *copies], env=environment, capture_output=True, text=True)
+    done = subprocess.run([*java, "-cp", jars / "*", program, *copies], env=environment, capture_output=True, text=True)
     assert (done.returncode, done.stdout.split()) == (0, ["new", "restarted", "without-ca-key"]), done.stderr

@@ -15,7 +15,7 @@ import threading
 import pytest
 import yaml
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from plane import BIN
 from waiting import PATIENCE_SECONDS
 
@@ -59,7 +59,8 @@ def run(folder, words, environment):
 def create(plane, folder, *flags, **environment):
     """Creates a ConfigMap with kubectl and one with martlet-wire. Returns their namespace, or None if both fail."""
     results = []
-    for number, words in enumerate(([KUBECTLS["new"], "create", "--validate=false"], [BIN / "martlet-wire", "submit"])):
+    commands = [kubectl_program(), "create", "--validate=false"], [BIN / "martlet-wire", "submit"]
+    for number, words in enumerate(commands):
         name = f"{folder.name}-{number}-{os.urandom(3).hex()}".replace("_", "-").lower()
         file = save(folder / "map.yaml", {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}})
         done = run(folder, [*words, "-f", file, *flags], environment)

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from authorities import FOREIGN
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from machine import Machine
 from plane import ControlPlane
 from waiting import PATIENCE_SECONDS, eventually
@@ -88,6 +88,6 @@ def test_a_ca_that_an_earlier_start_left_is_not_trusted(machine):
     trusted = machine.kubectl(
         *server, "get", "configmap", "-n", "kube-system", "extension-apiserver-authentication", "-o", "json")
     assert json.loads(trusted)["data"] == {"client-ca-file": (pki / "ca.crt").read_text()}
-    refused = subprocess.run([KUBECTLS["new"], "--kubeconfig", earlier.kubeconfig, *server, "get", "nodes"],
+    refused = subprocess.run([kubectl_program(), "--kubeconfig", earlier.kubeconfig, *server, "get", "nodes"],
                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, stdin=subprocess.DEVNULL)
     assert "system:anonymous" in refused.stderr or "logged in" in refused.stderr, refused.stderr

@@ -14,7 +14,7 @@ import pytest
 import members as cluster
 from config_maps import create, wait_for_write
 from disks import flip
-from kubectl import KUBECTLS, Kubectl
+from kubectl import Kubectl
 from members import COLLECTION, Members, ask, connect, free_ports
 from plane import BIN, ControlPlane
 from production import is_populated
@@ -153,9 +153,8 @@ def test_without_a_majority_writes_are_refused_and_nothing_is_lost_afterwards(th
         assert body["kind"] == "Status" and time.monotonic() - begun < 45, "it does not wait for the request's timeout"
     assert body["message"] == "etcdserver: no leader"
     # kubectl says it at once, and does not try again for a minute.
-    if KUBECTLS["new"].exists():
-        refused = Kubectl(alone).run("get", "configmap", "before")
-        assert refused.stderr == "Error from server: etcdserver: no leader\n"
+    refused = Kubectl(alone).run("get", "configmap", "before")
+    assert refused.stderr == "Error from server: etcdserver: no leader\n"
     # Whoever is content with any version is served.
     assert ask(connect(alone), "GET", f"{COLLECTION}/before?resourceVersion=0")[0] == 200
     for plane in others:
@@ -186,6 +185,7 @@ def wait_for(plane, condition):
 def test_a_member_joins_a_running_cluster_gets_the_log_and_votes(three, tmp_path):
     leader = three.planes[three.leader()]
     other = next(plane for plane in three.planes if plane is not leader)
+    assert create(leader, "before-n4", "x")[0] == 201
     # Any member does, and asks the leader.
     status, text, errors = store(other, "member", "add", "n4")
     assert status == 0, errors
@@ -194,7 +194,7 @@ def test_a_member_joins_a_running_cluster_gets_the_log_and_votes(three, tmp_path
     (tmp_path / "n4").mkdir()
     fourth = ControlPlane(tmp_path / "n4", "--name", "n4", "--join", join, "--join-token", token,
                           "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}").start()
-    assert ask(connect(fourth), "GET", f"{COLLECTION}/from-0")[0] == 200
+    assert ask(connect(fourth), "GET", f"{COLLECTION}/before-n4")[0] == 200
     assert create(fourth, "from-n4", "x")[0] == 201
     wait_for(leader, lambda found: found.get("n4") == "voter")
     assert "n4" in store(leader, "status")[1]

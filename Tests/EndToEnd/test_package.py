@@ -13,13 +13,13 @@ import subprocess
 
 import pytest
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from namespaces import Unavailable, call
 from plane import BIN, ROOT
 from skips import skip_on_this_machine
 from waiting import KUBECTL_TIMEOUT, eventually
 
-pytestmark = pytest.mark.release
+pytestmark = [pytest.mark.release, pytest.mark.clients("debootstrap", "iproute2")]
 
 PACKAGES = os.environ.get("MARTLET_PACKAGES")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LC_ALL": "C"}
@@ -59,14 +59,12 @@ def fresh_root(tmp_path_factory):
         pytest.skip("MARTLET_PACKAGES names no folder with packages")
     if os.geteuid() != 0:
         skip_on_this_machine("runs the tests without root, which a fresh Debian needs")
-    if not KUBECTLS["new"].exists():
-        pytest.skip("kubectl could not be fetched")
     root = tmp_path_factory.mktemp("debian") / "root"
     try:
         debootstrap(root)
     except Unavailable as reason:
         skip_on_this_machine(f"cannot make a fresh Debian: {reason}")
-    shutil.copy(KUBECTLS["new"], root / "usr/bin/kubectl")
+    shutil.copy(kubectl_program(), root / "usr/bin/kubectl")
     yield root
     shutil.rmtree(root)
 
@@ -261,7 +259,7 @@ def test_an_installation_from_a_git_url_outlives_its_checkout(tmp_path):
     assert list(scratch.iterdir()) == []
     assert "Copyright The Kubernetes Authors" in (prefix / "share/martlet/THIRD-PARTY-NOTICES.txt").read_text()
     subprocess.run([prefix / "bin/martlet", "dev", "--simulated-nodes=12", "--apply", prefix / "share/martlet/demo", "--",
-                    KUBECTLS["new"], "--namespace=shop", "wait", "deployments", "--all", "--for=condition=Available",
+                    kubectl_program(), "--namespace=shop", "wait", "deployments", "--all", "--for=condition=Available",
                     KUBECTL_TIMEOUT], check=True)
 
 

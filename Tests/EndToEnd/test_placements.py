@@ -2,9 +2,7 @@
 import json
 import subprocess
 
-import pytest
-
-from kubectl import KUBECTLS, Kubectl
+from kubectl import KUBECTL_VERSIONS, Kubectl
 from members import Members
 from plane import BIN
 from production import is_populated
@@ -90,13 +88,10 @@ def test_simulations_and_replays_write_nothing(kubectl, namespace, tmp_path):
 
 
 def test_every_member_answers(tmp_path):
-    versions = [version for version, program in KUBECTLS.items() if program.exists()]
-    if not versions:
-        pytest.skip("no kubectl could be fetched")
     members = Members(tmp_path, 3, "--simulated-nodes", "1").start()
     try:
         eventually(lambda: is_populated(members.planes[0], "default"))
-        clients = [Kubectl(plane, version=version) for plane in members.planes for version in versions]
+        clients = [Kubectl(plane, version=version) for plane in members.planes for version in KUBECTL_VERSIONS]
         clients[0]("create", "-f", "-", stdin=json.dumps(pod("large")))
         for client in clients:
             assert eventually(lambda: client.json("get", "podplacement", "large")["status"]["totalNodes"]) >= 1

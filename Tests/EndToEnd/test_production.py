@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from evidence import open_log
-from kubectl import KUBECTLS, Kubectl
+from kubectl import Kubectl, kubectl_program
 from members import ask, connect
 from plane import BIN, hand_over, ordinary_user
 from production import EXAMPLE, REJECTED_BY, write_encryption
@@ -79,7 +79,7 @@ def test_the_readme_works_for_an_ordinary_user(tmp_path):
     folder = shutil.copytree(EXAMPLE, tmp_path / "production")
     if user := ordinary_user():
         hand_over(folder, user["user"])
-    environment = {"HOME": str(folder), "PATH": f"{BIN}:{KUBECTLS['new'].parent}:{os.defpath}"}
+    environment = {"HOME": str(folder), "PATH": f"{BIN}:{kubectl_program().parent}:{os.defpath}"}
     options = {"cwd": folder, "env": environment, "text": True, **user}
 
     def run(commands):

@@ -64,6 +64,7 @@ def check_watches_end_and_resume(plane, bulk, cut, mend):
     assert json.loads(watch(plane, since).readline())["object"]["data"] == {"a": "after"}
 
 
+@pytest.mark.clients("nghttp2-client")
 def test_watches_survive_an_election_and_end_without_quorum(tmp_path, bulk):
     members = Members(tmp_path, 3, API_ONLY).start()
     leader = members.planes[members.leader()]
@@ -106,6 +107,7 @@ def test_a_member_without_quorum_sends_its_bulk_clients_away(tmp_path, bulk):
     idle.wait_for_goaway(PATIENCE_SECONDS)
 
 
+@pytest.mark.clients("nghttp2-client")
 def test_watches_end_without_etcd(tmp_path, bulk, etcd):
     server = etcd()
     plane = ControlPlane(tmp_path, API_ONLY, "--etcd-servers", server.urls).start()

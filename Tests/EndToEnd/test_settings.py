@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from kubectl import KUBECTLS, Kubectl
+from kubectl import KUBECTL_VERSIONS, Kubectl
 from members import ask, connect, free_ports
 from plane import BIN, ControlPlane, make_key_and_certificate
 from waiting import PATIENCE_SECONDS, eventually
@@ -121,14 +121,11 @@ def test_a_signal_that_wants_a_core_file_ends_it(tmp_path):
 
 def test_the_kubeconfig_works_wherever_the_server_listens(tmp_path):
     """The certificate follows when the server moves."""
-    versions = [version for version, program in KUBECTLS.items() if program.exists()]
-    if not versions:
-        pytest.skip("no kubectl could be fetched")
     for listen, reached in [("127.0.0.1:0", "127.0.0.1"), ("0.0.0.0:0", "127.0.0.1"), ("[::]:0", "[::1]"),
                             ("127.0.0.2:0", "127.0.0.2")]:
         plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler", "--listen", listen).start()
         assert plane.url.startswith(f"https://{reached}:")
-        for version in versions:
+        for version in KUBECTL_VERSIONS:
             assert "namespace/default" in Kubectl(plane, version=version)("get", "ns", "-o", "name")
         assert plane.stop() == 0
 

@@ -25,7 +25,11 @@ from skips import skip_on_this_machine
 from upstream import KUBERNETES, needs_kubernetes
 from waiting import KUBECTL_TIMEOUT, eventually
 
-pytestmark = [pytest.mark.release, needs_kubernetes]
+pytestmark = [
+    pytest.mark.release,
+    needs_kubernetes,
+    pytest.mark.clients("coredns", "debootstrap", "iproute2", "nftables"),
+]
 
 PACKAGES = os.environ.get("MARTLET_PACKAGES")
 COREDNS = CLIENTS / "coredns/bin/coredns"
@@ -131,8 +135,6 @@ def machine(tmp_path):
         pytest.skip("MARTLET_PACKAGES names no folder with packages")
     if os.geteuid() != 0:
         skip_on_this_machine("runs the tests without root, which a kubelet needs")
-    if not COREDNS.exists():
-        pytest.skip("CoreDNS could not be fetched")
     try:
         check_kernel()
     except Unavailable as reason:

@@ -14,7 +14,7 @@ import threading
 import pytest
 import yaml
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from plane import BIN
 
 LOCAL = "martlet-data/admin.kubeconfig"
@@ -33,7 +33,7 @@ def in_an_empty_directory(tmp_path, monkeypatch):
 
 def run(line, **variables):
     """Returns the status and all output of a shell command."""
-    path = f"{BIN}:{KUBECTLS['new'].parent}:{os.environ['PATH']}"
+    path = f"{BIN}:{kubectl_program().parent}:{os.environ['PATH']}"
     done = subprocess.run(line, shell=True, env={"PATH": path, "HOME": os.getcwd(), **variables}, umask=0o022,
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     return done.returncode, done.stdout.decode()

@@ -11,7 +11,8 @@ import urllib.parse
 
 import pytest
 
-from plane import BIN, CLIENTS, ELECTION_TIMEOUT, ROOT
+from clients import fetch
+from plane import BIN, ELECTION_TIMEOUT, ROOT
 from ports import free_ports
 from production import EXAMPLE
 from runbook import Runbook, Terminal, blocks, replaced
@@ -72,7 +73,7 @@ def test_the_quick_start(tmp_path):
     (tmp_path / wheel.name).symlink_to(wheel)
     # The dependencies are for the bulk client, and test_wheel.py installs them.
     offline = {"PIP_NO_DEPS": "1", "PIP_NO_INDEX": "1"}
-    path = f"{CLIENTS.resolve() / 'kubectl-new'}:/usr/bin:/bin"
+    path = f"{fetch('kubectl-new')}:/usr/bin:/bin"
     with (
         Terminal(tmp_path, PATH=path, TMPDIR=tmp_path, **offline) as terminal,
         Tutorial("docs/quick-start.md") as page,

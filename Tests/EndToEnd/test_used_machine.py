@@ -7,7 +7,6 @@ steps that need systemd and containers.
 import json
 import os
 import random
-import shutil
 import subprocess
 from collections.abc import Iterator
 
@@ -20,6 +19,8 @@ from skips import skip_on_this_machine
 from upstream import KUBERNETES, needs_kubernetes
 from used_machine import SHARE, UsedMachine
 from waiting import eventually
+
+pytestmark = pytest.mark.clients("iproute2", "iptables", "nftables")
 
 ALLOWED = "203.0.113.100"
 STEPS = f"""
@@ -88,8 +89,6 @@ NATIVE_RULES = ["ct state invalid drop", "meta length 1 drop", "ip daddr { 192.0
 def machine(tmp_path) -> Iterator[UsedMachine]:
     if os.geteuid() != 0:
         skip_on_this_machine("runs the tests without root, which namespaces need")
-    if not shutil.which("iptables"):
-        pytest.skip("iptables is not installed")
     try:
         check_kernel()
     except Unavailable as reason:

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import yaml
 
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from plane import ROOT
 from repositories import (
     RENDERERS,
@@ -62,10 +62,9 @@ CHART = {
 }
 
 
-@pytest.mark.parametrize(
-    "path, is_windows", [(RENDERERS, False), (KUBECTLS["new"].parent, True)], ids=["kustomize", "kubectl"]
-)
-def test_findings_are_reported_once_at_their_source(tmp_path, path, is_windows):
+@pytest.mark.parametrize("renderer, is_windows", [("kustomize", False), ("kubectl", True)])
+def test_findings_are_reported_once_at_their_source(tmp_path, renderer, is_windows):
+    path = kubectl_program().parent if renderer == "kubectl" else RENDERERS
     files = {name: "\ufeff" + text.replace("\n", "\r\n") if is_windows else text for name, text in OVERLAYS.items()}
     assert Repository(tmp_path, files).findings(".", path=path) == [
         "base/service.yaml:16 invalid-value",

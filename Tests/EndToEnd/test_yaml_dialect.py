@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from api_requests import post
-from kubectl import KUBECTLS
+from kubectl import kubectl_program
 from plane import BIN
 from seeds import seeds
 from waiting import eventually
@@ -69,7 +69,7 @@ def test_yaml_is_read_as_kubectl_reads_it(notes, tmp_path, seed):
     for number, spelling in enumerate(spellings(seed)):
         file = tmp_path / f"{number}.yaml"
         file.write_text(f"{HEADER}metadata: {{name: n{number}}}\nspec:\n  v: {spelling}\n")
-        theirs = run(KUBECTLS["new"], "label", "--local", "-f", file, "a=b", "-o", "json")
+        theirs = run(kubectl_program(), "label", "--local", "-f", file, "a=b", "-o", "json")
         if theirs.returncode:
             rejected.add(file.name)
             continue

@@ -29,10 +29,7 @@ LEASE_FLAGS = [
     "--leader-elect-retry-period=1s",
 ]
 
-needs_kubernetes = pytest.mark.skipif(
-    not (KUBERNETES / SERVER).exists(),
-    reason="Kubernetes' binaries are missing: put micromamba on the PATH, or set MARTLET_KUBERNETES",
-)
+needs_kubernetes = pytest.mark.clients("kubernetes")
 
 
 class Process:

@@ -34,8 +34,8 @@ class Machine:
     def build(self, checkout, **variables):
         """Returns the process, and the directory of the last build."""
         script = """set -euo pipefail; here=$PWD; . tools/dependencies.sh; . tools/build.sh
-            build() { copy_sources; swift_build; }; open_cache; in_cache debug build"""
-        environment = {name: value for name, value in os.environ.items() if name != "CI"}
+            build() { copy_sources; swift_build; }; open_cache; choose_debug_build; in_cache "$debug" build"""
+        environment = {name: value for name, value in os.environ.items() if name not in ("CI", "MARTLET_INCREMENTAL")}
         environment |= {"PATH": f"{self.root}:{os.environ['PATH']}", "CALLS": str(self.calls)}
         environment |= {"MARTLET_CACHE": str(self.root / "cache"), **variables}
         done = subprocess.run(["bash", "-c", script], cwd=checkout, env=environment, capture_output=True, text=True)

@@ -42,6 +42,20 @@ def test_errors_name_the_checkout_and_only_ci_retries_from_nothing(machine):
     assert done.returncode == 0 and not (directory / ".build/stale").exists()
 
 
+def test_an_incremental_build_keeps_the_other_and_becomes_the_default_once_it_has_martlet(machine):
+    checkout = machine.checkout("one")
+
+    def build(cores=2, **variables):
+        # nproc reports this number.
+        return machine.build(checkout, OMP_NUM_THREADS=str(cores), **variables)[1]
+
+    whole, incremental = build(), build(MARTLET_INCREMENTAL="1")
+    assert whole != incremental and (build(), build(cores=4)) == (whole, incremental)
+    (incremental / ".build/debug").mkdir()
+    (incremental / ".build/debug/martlet").touch()
+    assert (build(), build(MARTLET_INCREMENTAL="0")) == (incremental, whole)
+
+
 def test_only_its_own_unused_directories_are_removed(machine):
     unused, foreign = machine.root / "cache/build-0123456789abcdef", machine.root / "cache/photos"
     for directory in (unused, foreign):

@@ -35,7 +35,7 @@ def machine(tmp_path):
     return Machine(tmp_path)
 
 
-@pytest.mark.parametrize("tool", ["tools/run", "tools/test", "tools/test Raft", "tools/simulate"])
+@pytest.mark.parametrize("tool", ["tools/run", "tools/test", "tools/test Raft", "tools/test core", "tools/simulate"])
 def test_everything_that_is_missing_is_named_at_once(machine, tool):
     machine.add("pkg-config", '[ "$2" != libsodium ] && [ "$2" != yaml-0.1 ]')
     status, said = machine.run(tool)

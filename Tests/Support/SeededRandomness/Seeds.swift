@@ -1,6 +1,6 @@
 import Glibc
 
-/// Selects the seeds of tests by `MARTLET_SEEDS`, and shortens long tests unless it is `all`, as in CI.
+/// Selects the seeds of tests by `MARTLET_SEEDS`, and shortens long tests unless it is `all`.
 ///
 /// After a failure, `tools/shard-tests` prints the command that repeats the test. That command selects the test's last
 /// parameter, if its label is `seed`.
