@@ -1,4 +1,4 @@
-# For x86-64 and arm64: runs the unit tests, builds the packages, and tries them on machines without Swift.
+# Runs all tests. For x86-64 and arm64: runs the unit tests, builds the packages, and tries them on machines without Swift.
 # For a tag such as v1.2.3, it then attaches them to a release. A manual run publishes nothing.
 name: Release
 
@@ -31,6 +31,25 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           tools/test --quick
+
+  all-tests:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3.1-bookworm
+      # The tests of partitions, full disks and packages create namespaces and mounts.
+      options: --init --privileged
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+          # tools/check-instructions reads the history.
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory '*'
+      - run: tools/test all
 
   build:
     strategy:
@@ -140,7 +159,7 @@ jobs:
 
   publish:
     if: github.event_name == 'push'
-    needs: [test, try, setup]
+    needs: [test, all-tests, try, setup]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,4 +1,4 @@
-# Runs all tests on the system that builds the releases, and the README's test command in Swift's default image.
+# Runs .ci/run on the system that builds the releases, and the README's test command in Swift's default image.
 name: Test
 
 on:
@@ -27,13 +27,12 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: tools/test
 
-  all:
+  debian:
     runs-on: ubuntu-24.04
     container:
       image: swift:6.3.1-bookworm
-      # The tests of partitions, full disks and packages create namespaces and mounts.
-      options: --init --privileged
-    timeout-minutes: 150
+      options: --init
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
         with:
