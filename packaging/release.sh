@@ -16,7 +16,7 @@ build_release() {
     fi
     need_build_packages binutils python3
     open_cache
-    announce_first_build release "15 to 40 minutes on two cores"
+    announce_first_build release release "15 to 40 minutes on two cores"
     if "$here/packaging/components.py" archives >/dev/null; then in_cache release build_static
     else
         say "linking this machine's shared libraries, so the binary runs only where they are installed"
