@@ -47,7 +47,7 @@ extension ByteWriter {
         }
     }
 
-    mutating func append(decimal number: Int64) {
+    public mutating func append(decimal number: Int64) {
         if number < 0 { append(UInt8(ascii: "-")) }
         append(decimal: number.magnitude)
     }

@@ -1,3 +1,5 @@
+private import SwiftShims
+
 /// Bytes that are created once and never freed, such as the name of a field.
 @safe struct FixedBytes: @unchecked Sendable {
     let start: UnsafePointer<UInt8>
@@ -70,7 +72,10 @@
 
     func set(_ object: Object, at index: Int) {
         precondition(index >= 0 && index < count, "set outside of a table")
-        unsafe start[index] = Unmanaged.passRetained(object)
+        let reference: Unmanaged<Object> = unsafe .passRetained(object)
+        // Retains and releases then only read the object's count, so that cores do not take it from each other.
+        unsafe _swift_stdlib_immortalize(reference.toOpaque())
+        unsafe start[index] = reference
     }
 
     /// Nil if the index is out of range or has no reference.

@@ -31,7 +31,12 @@ extension ByteCursor {
     func nests(deeperThan limit: Int) -> Bool {
         let bytes = unsafe buffer(position..<end)
         // `[` and `{` differ in one bit, and so do `]` and `}`. Counting them is much faster than following the strings.
-        let opened: UInt32 = unsafe bytes.reduce(0) { $0 &+ ($1 | 0x20 == UInt8(ascii: "{") ? 1 : 0) }
+        // Empty maps, which are most of managed fields, add one level between them.
+        var opened: UInt32 = 1
+        for index in 0..<max(0, bytes.count - 1) {
+            let isOpening: UInt32 = unsafe bytes[index] | 0x20 == UInt8(ascii: "{") ? 1 : 0
+            opened &+= unsafe bytes[index &+ 1] == UInt8(ascii: "}") ? 0 : isOpening
+        }
         guard opened > limit else { return false }
         var depth = 0
         var index = 0

@@ -69,7 +69,7 @@ extension ByteWriter {
     }
 
     /// Writes a field in place. It is moved only if its length needs more bytes than `bytesMin` does.
-    mutating func appendField<Failure>(
+    public mutating func appendField<Failure>(
         _ number: Int, bytesMin: Int, content: (inout ByteWriter) throws(Failure) -> Void
     ) throws(Failure) {
         appendTag(number, WireType.lengthDelimited)
