@@ -44,19 +44,20 @@ enum JobRules {
         if job.spec.manualSelector == true { return }
         job.spec.manualSelector = false
         let uid = job.metadata.uid
-        let name = job.metadata.name
-        let all = job.spec.template.metadata.labels.merging(labels(name: name, uid: uid)) { given, _ in given }
-        // A Job without labels of its own has its template's.
-        if context.isSentWithoutLabels, job.metadata.labels == job.spec.template.metadata.labels {
-            job.metadata.labels = all
+        let given = job.spec.template.metadata.tree["labels"]
+        var all = given?.asMap ?? ValueMap()
+        for (key, value) in labels(name: job.metadata.name, uid: uid) where all[key] == nil {
+            all[key] = .string(value)
         }
-        job.spec.template.metadata.labels = all
+        // A Job without labels of its own has its template's.
+        if context.isSentWithoutLabels, job.metadata.tree["labels"] == given { job.metadata.tree["labels"] = .map(all) }
+        job.spec.template.metadata.tree["labels"] = .map(all)
         var selector = job.spec.selector ?? MetaV1.LabelSelector()
         selector.matchLabels.merge(["batch.kubernetes.io/controller-uid": uid]) { given, _ in given }
         job.spec.selector = selector
     }
 
-    private static func labels(name: String, uid: String) -> [String: String] {
+    private static func labels(name: String, uid: String) -> KeyValuePairs<String, String> {
         [
             "controller-uid": uid, "job-name": name,
             "batch.kubernetes.io/controller-uid": uid, "batch.kubernetes.io/job-name": name,
@@ -78,11 +79,11 @@ enum JobRules {
     /// The selector of a job is the server's, unless it says that it has its own.
     private static func generatedSelector(_ job: BatchV1.Job, _ errors: inout ErrorCollector) {
         guard job.spec.manualSelector != true, let selector = job.spec.selector else { return }
-        let generated: [String: String] = labels(name: job.metadata.name, uid: job.metadata.uid)
-        let given: [String: String] = job.spec.template.metadata.labels
-        for key in ["controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"]
-        {
-            guard let value = generated[key], given[key] != value else { continue }
+        let given = job.spec.template.metadata.tree["labels"]?.asMap ?? ValueMap()
+        var generated = ValueMap()
+        for (key, value) in labels(name: job.metadata.name, uid: job.metadata.uid) {
+            generated[key] = .string(value)
+            guard given[key] != .string(value) else { continue }
             let field = "spec.template.metadata.labels[\(key)]"
             if given[key] == nil {
                 errors.required(field, "must be '\(value)'")
@@ -90,7 +91,7 @@ enum JobRules {
                 errors.invalid(field, JSONValue(job.spec.template.metadata.tree["labels"]), "must be '\(value)'")
             }
         }
-        let expected = CoreV1.PodTemplateSpec { $0.metadata.labels = generated }
+        let expected = CoreV1.PodTemplateSpec { $0.metadata.tree["labels"] = .map(generated) }
         if !WorkloadTemplate.selects(selector, expected) {
             errors.invalid("spec.selector", JSONValue(selector.value), "`selector` not auto-generated")
         }
