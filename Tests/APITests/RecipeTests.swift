@@ -74,14 +74,17 @@ struct RecipeTests {
             return followed(world) - before
         }
         #expect(try await count { pod("p\($0)") } == 4)
-        let job = #"{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
+        let spec = #""spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}"#
         #expect(
             try await count {
-                .post(
-                    "/apis/batch/v1/namespaces/a/jobs", #"{"metadata":{"name":"j\#($0)"},"spec":{"template":\#(job)}}"#)
+                let template = #"{"metadata":{"labels":{"task":"t\#($0)"},"annotations":{"url":"u\#($0)"}},\#(spec)}"#
+                return .post(
+                    "/apis/batch/v1/namespaces/a/jobs",
+                    #"{"metadata":{"name":"j\#($0)"},"spec":{"template":\#(template)}}"#)
             } == 4)
         let made = try await world.must(.get("/apis/batch/v1/namespaces/a/jobs/j12"))
         #expect(made["spec.template.metadata.labels.job-name"] == "j12")
+        #expect(made["spec.template.metadata.labels.task"] == "t12" && made["metadata.labels.task"] == "t12")
         #expect(made["spec.template.metadata.labels.controller-uid"] == made["metadata.uid"])
     }
 
@@ -230,7 +233,7 @@ private struct SimilarWrites {
             return .post("\(core)/pods", "{\(metadata(#""generateName":"made-","# + owner)),\(spec())}")
         case 1: return .post("\(core)/pods", "{\(metadata(named)),\(spec(#""nodeName":\#(text(["n1", "n2"])),"#))}")
         case 2:
-            let template = #""template":{\#(spec(#""restartPolicy":"Never","#))}"#
+            let template = #""template":{\#(metadata(#""name":"t""#)),\#(spec(#""restartPolicy":"Never","#))}"#
             return .post(
                 "/apis/batch/v1/namespaces/a/jobs",
                 #"{"metadata":{"name":\#(text())},"spec":{\#(template)}}"#)
@@ -238,14 +241,17 @@ private struct SimilarWrites {
         case 5: return .delete("\(core)/pods/u\(name)?gracePeriodSeconds=0")
         case 6: return .post("\(core)/pods", "{\(metadata(named)),\(spec())}").by("n1")
         default:
-            // A Job without labels gets those of its template, which are constants.
+            // A Job without labels gets those of its template.
             let labels = pick(["", #","labels":{"app":\#(text())}"#])
             let template =
-                #""template":{"metadata":{"labels":{"app":"a"}},"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
+                #""template":{"metadata":{"labels":{"app":\#(text())}},"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
+            let selector = pick([
+                #""matchLabels":{"app":"a"}"#, #""matchExpressions":[{"key":"app","operator":"NotIn","values":["b"]}]"#,
+            ])
             return .post(
                 "/apis/batch/v1/namespaces/a/jobs",
                 #"{"metadata":{"generateName":"made-"\#(labels)},"#
-                    + #""spec":{"manualSelector":true,"selector":{"matchLabels":{"app":"a"}},\#(template)}}"#)
+                    + #""spec":{"manualSelector":true,"selector":{\#(selector)},\#(template)}}"#)
         }
     }
 }
