@@ -323,7 +323,7 @@ targets += group(
             uses: """
                 API APIErrors Authorization DequeModule GRPC Kubernetes Registry StoreCore
                 Threads Transport Wire
-                """),
+                """, onCallersExecutor),
         module("Forwarding", uses: "API GRPC Timeouts Transport"),
         module(
             "HTTPAdapter",
@@ -421,7 +421,7 @@ targets += group(
             "WireProgram",
             uses: """
                 APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects CommandSupport Controllers Encodings GRPC
-                KubeClient Kubernetes Manifests OfflineValidation Posix Repositories Timeouts Transport Wire
+                KubeClient Kubernetes Manifests OfflineValidation Posix Registry Repositories Timeouts Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
     ])
@@ -528,8 +528,10 @@ targets += group(
                 """),
         tests(
             "Bulk",
-            uses: "API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry StoreCore Wire",
-            data: ["Cases"]),
+            uses: """
+                API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry SeededRandomness
+                StoreCore Wire
+                """, data: ["Cases"]),
         tests("Backups", uses: "Backups CaseFiles Registry Store StoreCore", data: ["Cases"]),
         tests("Caching", uses: "Caching SeededRandomness Wire"),
         tests("CaseFiles", uses: "CaseFiles"),

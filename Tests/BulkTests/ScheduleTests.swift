@@ -56,7 +56,8 @@ struct RunningOperationsTests {
 struct ScheduleTests {
     /// The commands of a script:
     ///
-    ///     batch OBJECT... [after-all] [atomic] [bytes=N]   a batch, with `-` for an object whose name is not known
+    ///     batch OBJECT... [after-all] [atomic] [bytes=N]   a batch, of pods, with `-` for a name that is not known, and
+    ///                                             `limits` for a LimitRange
     ///     done BATCH.INDEX                        an operation is finished
     ///     sent BATCH                              the client has the result of a batch
     @Test(arguments: try Case.load("schedule"))
@@ -70,12 +71,15 @@ struct ScheduleTests {
         for line in example.script {
             switch line.verb {
             case "batch":
-                let keys = line.words.dropFirst().filter { $0 != "after-all" && $0 != "atomic" }.map { word in
-                    word == "-" ? nil : ObjectKey(group: "", resource: "pods", namespace: "a", name: word)
+                let operations = line.words.dropFirst().filter { $0 != "after-all" && $0 != "atomic" }.map { word in
+                    let resource = word == "limits" ? "limitranges" : "pods"
+                    return OperationSchedule.Dependence(
+                        word == "-" ? nil : ObjectKey(group: "", resource: resource, namespace: "a", name: word),
+                        OrderPlace(Prerequisite(group: "", resource: resource), namespace: "a", isAddition: true))
                 }
                 show(
                     schedule.receive(
-                        batch: count, keys: keys, bytes: line.int("bytes") ?? 1,
+                        batch: count, operations: operations, bytes: line.int("bytes") ?? 1,
                         waitsForAllBefore: line.says("after-all"), isAtomic: line.says("atomic")),
                     &output)
                 count += 1

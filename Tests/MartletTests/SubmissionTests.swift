@@ -37,4 +37,32 @@ struct SubmissionTests {
             (submission.unknownCount > 0 ? "unknown" : submission.hasRejections ? "rejected" : "done")
                 == example.outcome)
     }
+
+    @Test(
+        "sends no prerequisite together with what depends on it",
+        arguments: try OrderCase.all().filter { $0.isOfKind && $0.writes[0].verb == "create" })
+    func prerequisites(_ example: OrderCase) async throws {
+        let text = example.writes.map {
+            "{apiVersion: \($0.apiVersion), kind: \($0.kind), metadata: {namespace: \($0.namespace), name: n\($0.name)}}"
+        }.joined(separator: "\n---\n")
+        let manifests = try ManifestReader.read(Array(text.utf8), file: "a.yaml").map { try $0.get() }
+        let settings = WriteSettings(
+            namespace: "default", applies: false, isAtomic: false, isDryRun: false, fieldValidation: .strict)
+        var submission = Submission(manifests, settings, isNamespaceNamed: false)
+        var rounds = manifests.map { _ in 0 }
+        try await submission.send { writes, receive in
+            let round = rounds.reduce(0, max) + 1
+            for write in writes { rounds[write.id] = round }
+            receive(writes.map { WriteOutcome(id: $0.id, code: 201) })
+        }
+        let (kind, prerequisite, pod) = (example.writes[2].kind, rounds[3], rounds[4])
+        if kind.hasSuffix("WebhookConfiguration") {
+            // Its server may be among the objects.
+            #expect(pod < prerequisite)
+        } else if example.rounds[3] < example.rounds[4] || kind == "ConfigMap" {
+            #expect(prerequisite < pod)
+        } else {
+            #expect(prerequisite == pod)
+        }
+    }
 }

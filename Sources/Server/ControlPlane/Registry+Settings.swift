@@ -25,6 +25,7 @@ extension Registry {
         let key = tokenKeys.signing
         var environment: Environment = .system(time)
         environment.recipeUse = settings.recipeUse
+        if settings.runsControllers { environment.quotaWaitMax = .seconds(2) }
         environment.encryption = settings.encryption?.encryption
         environment.otherMembers = members
         // An etcd enforces its own limit, which may be higher.

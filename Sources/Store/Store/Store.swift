@@ -179,11 +179,6 @@ public final class Store: Sendable {
         if let upstream {
             return complete(completion) { () throws(StoreError) in try await self.execute(transaction, by: upstream) }
         }
-        var transaction = transaction
-        do throws(StoreError) {
-            if let encryption { transaction = try transaction.encrypted(by: encryption) }
-            try transaction.check()
-        } catch { return completion(.failure(error)) }
         answer(.transaction(transaction), completion)
     }
 
@@ -209,12 +204,6 @@ public final class Store: Sendable {
                 try await self.execute(.put(key: key, value: value), on: key, expecting: expected, by: upstream)
             }
         }
-        var value = value
-        do throws(StoreError) {
-            try Transaction.checkKey(key)
-            if let encryption { value = try encryption.encrypted(value, of: key) }
-            guard value.count <= StoreLimits.transactionBytesMax else { throw .tooLarge }
-        } catch { return completion(.failure(error)) }
         answer(.put(key: key, value: value, expected: expected), completion)
     }
 
@@ -235,9 +224,6 @@ public final class Store: Sendable {
             return complete(completion) { () throws(StoreError) in
                 try await self.execute(.delete(.key(key)), on: key, expecting: expected, by: upstream)
             }
-        }
-        do throws(StoreError) { try Transaction.checkKey(key) } catch {
-            return completion(.failure(error))
         }
         answer(.delete(key: key, expected: expected), completion)
     }

@@ -95,9 +95,9 @@ struct Following {
         let before = position
         var full: FieldWriter?
         switch item {
-        case .initial(let object): full = try changes.add(object, of: selection, .added)
+        case .initial(let object): full = try add(object, of: selection, .added)
         case .event(let type, let event):
-            full = try changes.add(event.shown(as: type), of: selection, ChangeKind(type))
+            full = try add(event.shown(as: type), of: selection, ChangeKind(type))
             position.revisions[index] = "\(event.revision)"
         case .bookmark(let revision, _): position.revisions[index] = "\(revision)"
         case .error(let error): throw GRPCStatus(error)
@@ -105,6 +105,18 @@ struct Following {
         hasAdvanced = hasAdvanced || position != before
         if let full { return message(full, before) }
         return changes.isFull ? take() : nil
+    }
+
+    private mutating func add(_ object: EncodedObject, of selection: Int, _ kind: ChangeKind) throws(GRPCStatus)
+        -> FieldWriter?
+    {
+        var element = ByteWriter(capacity: 2 * object.bytes.count + 512)
+        do throws(APIError) {
+            return try object.bytes.withRawSpan { (bytes) throws(APIError) in
+                try changes.add(
+                    bytes, of: object.type, at: object.revision, selection: selection, kind, using: &element)
+            }
+        } catch { throw GRPCStatus(error) }
     }
 
     /// Returns what is collected; nil if there is nothing new.

@@ -3,6 +3,7 @@ import APIErrors
 import GRPC
 import Registry
 import StoreCore
+import Wire
 
 extension BulkService {
     /// Sends the selected objects at one revision.
@@ -19,25 +20,15 @@ extension BulkService {
             guard case .list(let list) = try response.outcome() else { throw .unexpected }
             revision = "\(list.revision)"
             var pages = list.pages
-            while let page = try Self.nextPage(&pages) {
+            while let full = try objects.add(nextOf: &pages, of: list.type, selection: resource.selection, at: revision)
+            {
                 if Task.isCancelled { throw GRPCStatus(.unavailable, "the server is stopping: call again") }
-                for object in page {
-                    if let full = try objects.add(object, of: resource.selection) {
-                        try await account.send(full.adding(revision), to: call, holding: response)
-                    }
-                }
-                if objects.isFull {
-                    try await account.send(objects.take().adding(revision), to: call, holding: response)
-                }
+                for message in full { try await account.send(message, to: call, holding: response) }
             }
             withExtendedLifetime(response) {}
         }
         // The last message has the revision even if nothing is selected.
         try await account.send(objects.take().adding(revision), to: call)
-    }
-
-    private static func nextPage(_ pages: inout ListResult.Pages) throws(GRPCStatus) -> [EncodedObject]? {
-        do throws(APIError) { return try pages.nextObjects() } catch { throw GRPCStatus(error) }
     }
 
     static func selectionRequest(_ message: [UInt8]) throws(GRPCStatus) -> SelectionRequest {
@@ -57,11 +48,29 @@ extension GRPCStatus {
     static let unexpected = GRPCStatus(.internalError, "the API has responded with something else")
 }
 
+extension ObjectWriter {
+    /// Returns the messages that the page has filled; nil after the last page.
+    fileprivate mutating func add(
+        nextOf pages: inout ListResult.Pages, of type: MessageType, selection: Int, at revision: String
+    ) throws(GRPCStatus) -> [[UInt8]]? {
+        var messages: [[UInt8]] = []
+        var element = ByteWriter()
+        do throws(APIError) {
+            let isThere = try pages.next { (bytes, version) throws(APIError) in
+                if let full = try add(bytes, of: type, at: version, selection: selection, using: &element) {
+                    messages.append(full.adding(revision))
+                }
+                if isFull { messages.append(take().adding(revision)) }
+            }
+            return isThere ? messages : nil
+        } catch { throw GRPCStatus(error) }
+    }
+}
+
 extension FieldWriter {
     /// Returns the bytes with the revision of the whole response.
-    fileprivate func adding(_ revision: String) -> [UInt8] {
-        var all = self
-        all.add(2, revision)
-        return all.bytes
+    fileprivate consuming func adding(_ revision: String) -> [UInt8] {
+        add(2, revision)
+        return bytes
     }
 }

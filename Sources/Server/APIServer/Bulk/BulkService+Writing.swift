@@ -13,7 +13,7 @@ extension BulkService {
         let runner = runner(for: account, sendsParts: false, read: {}) { result throws(GRPCStatus) in
             try await call.send(result.message(bytesMax: GRPCServer.messageBytesMax))
         }
-        let running = Task { await runner.result(events, inbox) }
+        let running = Task(executorPreference: runner.execution.threads) { await runner.result(events, inbox) }
         call.whenAbandoned { running.cancel() }
         try await running.value.get()
     }
@@ -26,7 +26,7 @@ extension BulkService {
         let runner = runner(for: account, sendsParts: true, read: { permit.yield() }) { result throws(GRPCStatus) in
             for message in result.messages(bytesMax: GRPCServer.messageBytesMax) { try await call.send(message) }
         }
-        let running = Task {
+        let running = Task(executorPreference: runner.execution.threads) {
             defer { permit.finish() }
             return await runner.result(events, inbox)
         }
@@ -55,8 +55,7 @@ extension BulkService {
         send: @escaping @Sendable (BatchResult) async throws(GRPCStatus) -> Void
     ) -> BatchRunner {
         BatchRunner(
-            server: server, isAnonymous: account.isAnonymous, sendsParts: sendsParts, running: running,
-            threads: account.makeExecutor(), read: read,
+            execution: JobExecution(server, for: account, sendsParts: sendsParts, running: running), read: read,
             send: send)
     }
 
@@ -87,17 +86,4 @@ extension BulkService {
 extension GRPCStatus {
     fileprivate static let cutOff: GRPCStatus = GRPCStatus(
         .unavailable, "this server is cut off from the cluster's storage: call again")
-}
-
-extension BatchRunner {
-    func result(
-        _ events: AsyncStream<Event>, _ inbox: AsyncStream<Event>.Continuation
-    ) async -> Result<Void, GRPCStatus> {
-        defer { extendLifetime(threads) }
-        return await withDiscardingTaskGroup(returning: Result<Void, GRPCStatus>.self) { tasks in
-            do throws(GRPCStatus) { return .success(try await run(events, inbox, &tasks)) } catch {
-                return .failure(error)
-            }
-        }
-    }
 }

@@ -28,6 +28,11 @@ public struct FieldWriter: Sendable {
         bytes += value
     }
 
+    /// Adds fields that are encoded already.
+    public mutating func add(encoded fields: RawSpan) { unsafe fields.withUnsafeBytes { unsafe bytes += $0 } }
+
+    public mutating func reserveCapacity(_ count: Int) { bytes.reserveCapacity(count) }
+
     /// Adds a message that `write` writes.
     public mutating func addMessage(_ number: Int, _ write: (inout FieldWriter) -> Void) {
         var inner = FieldWriter()

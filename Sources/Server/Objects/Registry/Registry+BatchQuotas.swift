@@ -4,9 +4,23 @@ import Kubernetes
 import StoreCore
 import Wire
 
-// A quota limits by its status, which a controller derives from its spec. No controller runs inside an atomic batch.
+// A quota limits by its status, which a controller derives from its spec. No controller runs inside an atomic batch,
+// and hundreds of operations of another batch could pass before the controller has seen the quota.
 
 extension Registry {
+    /// Returns when each quota's status has the limits of its spec, or after ``Environment/quotaWaitMax``.
+    package func waitForQuotas(in namespace: String) async {
+        let end: ContinuousClock.Instant = .now + environment.quotaWaitMax
+        var pause: Duration = .milliseconds(1)
+        while ContinuousClock.now < end,
+            quotas.current(in: namespace).contains(where: { $0.spec.hard != $0.status.hard })
+        {
+            // The client has abandoned the call.
+            do { try await environment.sleep(pause) } catch { return }
+            pause = min(pause * 2, .milliseconds(50))
+        }
+    }
+
     /// Writes the status of the quotas whose limits the batch has set, if they concern the object of a request.
     func countQuotasOfBatch(for request: AdmissionRequest) async throws(APIError) {
         // Objects come back as they were, even if their quota had been lowered below them.

@@ -1,6 +1,7 @@
-package import APIErrors
+import APIErrors
 import Kubernetes
-import StoreCore
+import Store
+package import StoreCore
 import Validation
 import Wire
 
@@ -40,9 +41,17 @@ extension Registry {
         throw .conflict(operation.qualified, name)
     }
 
-    /// Returns the uid of the object that a deletion would find at this member; nil if there is none.
-    package func uid(of definition: ResourceDefinition, namespace: String?, name: String) throws(APIError) -> String? {
-        try header(definition.type, namespace: definition.resource.isNamespaced ? namespace : nil, name: name)?.uid
+    /// Returns the uid that an object had at a revision of this member; nil if there was none.
+    package func uid(of definition: ResourceDefinition, namespace: String?, name: String, at revision: Revision) throws
+        -> String?
+    {
+        let resource = definition.resource
+        let key = layout.key(definition.type, resource, namespace: resource.isNamespaced ? namespace : nil, name: name)
+        guard let entry = try hub.store.get(key, at: revision) else { return nil }
+        return try entry.withValue { (bytes) throws(ProtobufError) in
+            let isReadable = hub.readability.problem(of: bytes, as: definition.type, entry.modRevision) == nil
+            return isReadable ? try ObjectHeader(bytes).uid : nil
+        }
     }
 
     func checkPreconditions(_ tree: Message, _ operation: Operation) throws(APIError) {
@@ -67,7 +76,10 @@ extension Registry {
         case .markAndRemove(let marked):
             return .object(try await markAndRemove(stored, tree, as: marked, operation), status: 200)
         case .remove:
-            let removed = try await remove(stored, tree, operation)
+            let removed: EncodedObject =
+                if let deferred = try deferRemoval(of: stored, tree, operation) { deferred } else {
+                    try await remove(stored, tree, operation)
+                }
             guard tree.type.traits.contains(.deletionReturnsObject) else {
                 return .tree(deleted(tree, operation), status: 200)
             }
@@ -91,6 +103,20 @@ extension Registry {
         object.revision = revision
         operation.receipt?.add(revision)
         return object
+    }
+
+    /// Returns the object with a provisional revision; nil if the operation has to remove it by itself.
+    private func deferRemoval(
+        of stored: EncodedObject, _ tree: Message, _ operation: Operation
+    ) throws(StoreError) -> EncodedObject? {
+        guard operation.deferred != nil, writes(operation),
+            let revision = try deferWrite(
+                nil, at: key(operation, name: tree.metadata.name), expecting: stored.revision,
+                with: companions(ofDeleted: tree, operation), for: operation)
+        else { return nil }
+        var removed = stored
+        removed.revision = revision
+        return removed
     }
 
     /// Returns the object with the revision of its removal.

@@ -79,20 +79,24 @@ struct RepeatedCreate {
             operation.caller.name, operation.type.group, operation.resource.name, operation.namespace ?? "",
             name, prefix, id.text,
         ]
-        var digest = SHA256.digest(Array(parts.joined(separator: "\0").utf8))
+        var text: [UInt8] = []
+        text.reserveCapacity(256)
+        for part in parts {
+            text += part.utf8
+            text.append(0)
+        }
+        text.removeLast()
+        var digest = SHA256.digest(text)
         seed = digest[16..<24].reduce(0) { $0 << 8 | UInt64($1) }
         digest[6] = digest[6] & 0x0f | 0x80
         digest[8] = digest[8] & 0x3f | 0x80
-        let digits = Array(Hexadecimal.encode(digest.prefix(16)).utf8)
-        let derived: String = [0..<8, 8..<12, 12..<16, 16..<20, 20..<32]
-            .map { String(decoding: digits[$0], as: UTF8.self) }.joined(separator: "-")
+        text.replaceSubrange(0..., with: Hexadecimal.encode(digest.prefix(16)).utf8)
+        for index in stride(from: 20, through: 8, by: -4) { text.insert(UInt8(ascii: "-"), at: index) }
         // Versions before 0.3.0 derive the whole uid, and would not find the object with another one.
-        guard environment.otherMembers?.findPartlyRandomUIDs != false else {
-            uid = derived
-            return
+        if environment.otherMembers?.findPartlyRandomUIDs != false {
+            text.replaceSubrange(Self.derivedCount..., with: environment.makeUID().utf8.dropFirst(Self.derivedCount))
         }
-        let random = environment.makeUID().utf8.dropFirst(Self.derivedCount)
-        uid = String(decoding: Array(derived.utf8.prefix(Self.derivedCount)) + random, as: UTF8.self)
+        uid = String(decoding: text, as: UTF8.self)
     }
 
     /// All names that a create may give to its object.

@@ -52,6 +52,7 @@ extension Registry {
             var given = object
             let reservation = try hooks?.reserve(for: &given, replacing: current?.tree, operation, self)
             defer { if let reservation { storage.whenSettled(reservation.release) } }
+            if reservation != nil { operation.deferred?.decline() }
             let result: StoreResult
             do throws(StoreError) {
                 result = try await store(
@@ -189,7 +190,7 @@ extension Registry {
 
     /// Writes an object over the version with its revision.
     ///
-    /// - Parameter operation: Nil for a write that may not use the ``QuotaReserve``.
+    /// - Parameter operation: The one whose last write this is. Nil for a write that may not use the ``QuotaReserve``.
     func put(
         _ object: EncodedObject, at key: [UInt8], with companions: ObjectStorage.Companions = .init(),
         for operation: Operation? = nil
@@ -198,6 +199,12 @@ extension Registry {
             try await checkFitsFullStore(key, object.bytes, operation)
         } else {
             quotaReserve.refill()
+            if let operation,
+                let revision = try deferWrite(
+                    object, at: key, expecting: object.revision, with: companions, for: operation)
+            {
+                return .written(revision)
+            }
         }
         let result: ObjectStorage.WriteResult = try await hub.writing(object, at: key) { () async throws(StoreError) in
             try await storage.put(key, object.bytes, expecting: object.revision, with: companions)

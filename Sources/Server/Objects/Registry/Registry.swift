@@ -60,6 +60,8 @@ public final class Registry: Sendable {
         /// - Source: etcd accepts requests of 1.5 MiB by default.
         public var ownedBytesMax: Int = 1536 * 1024
         public var recipeUse: RecipeUse = .repeated
+        /// How long the bulk service waits for the controller of a quota that it has written.
+        public var quotaWaitMax: Duration = .zero
         /// Decrypts the entries of snapshots.
         package var encryption: EncryptionAtRest?
         /// Nil for a registry that is not part of a control plane.

@@ -36,14 +36,22 @@ final class LogWriter: Sendable {
 
     /// Queues a proposal. `completion` is called once it is durable, or refused.
     func propose(_ proposal: Proposal, in term: Term? = nil, completion: @escaping Completion) {
-        let waiting = ProposalQueue.Waiting(
-            proposal: proposal, bytes: proposal.waitingBytes, term: term, completion: completion)
-        let (refusal, isHeard) = inbox.change { inbox -> ((StoreError?, Bool), wake: Bool) in
-            guard !inbox.isClosed else { return ((.closed, false), wake: false) }
-            let refusal = inbox.proposals.add(waiting)
-            return ((refusal, inbox.listening == .all), wake: inbox.proposals.waiting.count == inbox.wakesAt)
+        propose(all: CollectionOfOne(ProposalQueue.Waiting(proposal, in: term, completion: completion)))
+    }
+
+    /// Queues proposals so that the writer sees all of them or none.
+    func propose(all proposals: some Sequence<ProposalQueue.Waiting>) {
+        var refusals: [(completion: Completion, error: StoreError)] = []
+        let isHeard = inbox.change { inbox in
+            let wasDue = inbox.proposals.waiting.count >= inbox.wakesAt
+            for waiting in proposals {
+                if let error = inbox.isClosed ? .closed : inbox.proposals.add(waiting) {
+                    refusals.append((waiting.completion, error))
+                }
+            }
+            return (inbox.listening == .all, wake: !wasDue && inbox.proposals.waiting.count >= inbox.wakesAt)
         }
-        if let refusal { completion(.failure(refusal)) }
+        for (completion, error) in refusals { completion(.failure(error)) }
         if isHeard { writeLoop.wakeListener() }
     }
 

@@ -9,6 +9,11 @@ struct ProposalQueue: Sendable {
         /// If there is one, only this member may decide the proposal, and only in this term.
         let term: Term?
         let completion: Completion
+
+        init(_ proposal: Proposal, in term: Term?, completion: @escaping Completion) {
+            (self.proposal, self.term, self.completion) = (proposal, term, completion)
+            bytes = proposal.waitingBytes
+        }
     }
 
     private(set) var waiting: [Waiting] = []

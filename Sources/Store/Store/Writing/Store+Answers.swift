@@ -55,10 +55,12 @@ extension SegmentSet {
 extension Store {
     typealias TransactionCompletion = @Sendable (Result<TransactionResult, StoreError>) -> Void
 
-    /// Proposes, and reports damage that is found for the answer.
+    /// Prepares and proposes a write, and reports damage that is found for the answer.
     func answer(_ proposal: Proposal, _ completion: @escaping TransactionCompletion) {
+        let write: PreparedWrite
+        do throws(StoreError) { write = try prepare(proposal) } catch { return completion(.failure(error)) }
         let (shared, encryption) = (shared, encryption)
-        writer.propose(proposal, in: fence) { decided in
+        writer.propose(write.proposal, in: fence) { decided in
             var result = decided.result()
             if let encryption { result = result.map { $0.decrypted(by: encryption) } }
             if case .failure(let error) = result { shared.reportDamage(error) }

@@ -2,6 +2,7 @@ import CommandSupport
 import Manifests
 import OfflineValidation
 import Posix
+import Registry
 import Wire
 
 /// Sends objects to a cluster in the order of their dependencies, and keeps what became of each.
@@ -85,7 +86,7 @@ struct Submission {
         let progress = ProgressBar(total: unsent.count, unit: "objects")
         defer { progress.clear() }
         do {
-            for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages.flatMap(rounds(of:)) {
+            for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages.flatMap(steps(of:)).flatMap(rounds(of:)) {
                 try await send(stage, by: write, progress)
             }
         } catch let failure as CommandError where failure.status == .unavailable {
@@ -100,7 +101,7 @@ struct Submission {
     /// In an atomic batch, a quota limits what follows it. So it goes as early as it can without overtaking an object.
     private func stages(of indices: [Int]) -> [[Int]] {
         var stages: [CreationOrder: [Int]] = [:]
-        var latest: CreationOrder = .prerequisites
+        var latest: CreationOrder = .volumes
         for index in indices {
             let identity: ObjectIdentity = manifests[index].identity
             let isLimit: Bool = settings.isAtomic && identity.qualifiedKind == "ResourceQuota"
@@ -109,6 +110,29 @@ struct Submission {
             stages[order, default: []].append(index)
         }
         return stages.sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    /// Divides objects so that none is sent together with a quota, a policy or another rule that concerns it.
+    private func steps(of indices: [Int]) -> [[Int]] {
+        func place(_ index: Int) -> OrderPlace {
+            let identity: ObjectIdentity = manifests[index].identity
+            return OrderPlace(
+                Prerequisite(group: identity.group, kind: identity.kind),
+                namespace: identity.namespace.isEmpty ? settings.namespace : identity.namespace, isAddition: false)
+        }
+        var order = PrerequisiteOrder()
+        var awaitedCounts: [Int: Int] = [:]
+        for index in indices { awaitedCounts[index] = order.add(index, at: place(index)) }
+        var steps: [[Int]] = []
+        var ready = indices.filter { awaitedCounts[$0] == 0 }
+        while !ready.isEmpty {
+            steps.append(ready.sorted())
+            for released in exchange(&ready, with: []).flatMap({ order.finish(at: place($0)) }) {
+                awaitedCounts[released]? -= 1
+                if awaitedCounts[released] == 0 { ready.append(released) }
+            }
+        }
+        return steps
     }
 
     /// Divides objects so that each round has only one version of each. A retry then cannot overtake a later version.

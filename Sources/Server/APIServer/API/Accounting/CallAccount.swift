@@ -2,6 +2,10 @@ import APIErrors
 import Authentication
 import Authorization
 import Registry
+import Threads
+
+/// A user's share of the threads for long requests. It must outlive its tasks.
+package typealias UserThreads = any TaskExecutor & Pausable
 
 /// An authenticated call of the bulk service. Its memory and its threads are its user's, as those of HTTP requests are.
 package struct CallAccount: Sendable {
@@ -13,8 +17,8 @@ package struct CallAccount: Sendable {
     package var user: UserAccount { UserAccount(caller) }
     package var isAnonymous: Bool { caller.name == UserInfo.Name.anonymous }
 
-    /// Returns the user's share of the threads, which must outlive its tasks.
-    package func makeExecutor() -> (any TaskExecutor)? { server.longRequests.executor(for: caller) }
+    /// Returns nil if the server has no such threads.
+    package func makeThreads() -> UserThreads? { server.longRequests.executor(for: caller) }
 
     /// Waits until the user may send another message. Flow control stops the client meanwhile.
     package func wait(toReceive bytes: Int) async throws(APIError) -> UserPool.Share {

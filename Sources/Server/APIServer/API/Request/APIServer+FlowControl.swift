@@ -26,6 +26,8 @@ struct RequestSeats {
     let account: UserAccount
     /// Nil for a request that does not count, or is refused.
     var slot: (any RequestSlot)?
+    /// The part of ``slot`` that priority and fairness has given, if it has another part.
+    var seats: (any RequestSlot)?
     /// What priority and fairness decided; nil for a request that does not count.
     var admission: Admission?
     /// Nil unless the request is refused.

@@ -41,7 +41,11 @@ extension APIServer {
                     let record: AuditRecord? = request.attach(to: &operation)
                     write = writes?.begin(&operation, of: request)
                     let fault: InjectedFaults.Effect? = try faults?.inject(into: &operation, of: request)  // 429, 5xx
-                    return try await onSuitableThread(operation, isCrowded: request.isCrowded) {
+                    if request.mayDefer, fault == nil, handler == .registry(.objects) {
+                        request.deferral = Deferral(of: operation, write)
+                        operation.deferred = request.deferral?.write
+                    }
+                    return try await onSuitableThread(operation, isCrowded: request.isCrowded, on: request.threads) {
                         [self] (operation) async throws(APIError) in
                         let outcome: Outcome = try await execute(operation, by: handler, record)  // 4xx, 5xx
                         try fault?(outcome)
@@ -49,17 +53,23 @@ extension APIServer {
                     }
                 }
             }
+            // ``finish(_:after:)`` takes the remaining steps.
+            guard request.deferral?.write.isTaken != true else { return .success(answer) }
             // A request for a group that is not served gets a response, not an error.
             writes?.end(
                 write, of: request, error: (answer as? APIResponse)?.status == 404 ? APIError.unknownPath : nil,
                 registry)
             return .success(answer)
         } catch {
-            writes?.end(write, of: request, error: error, registry)
-            // As in Kubernetes, a request without a seat has only a code.
-            if error.trigger != .flowControl { request.audit?.record(error) }
+            if request.deferral?.write.isTaken != true { record(error, of: request, write) }
             return .failure(error)
         }
+    }
+
+    func record(_ error: APIError, of request: RequestContext, _ write: WriteLog.Pending?) {
+        writes?.end(write, of: request, error: error, registry)
+        // As in Kubernetes, a request without a seat has only a code.
+        if error.trigger != .flowControl { request.audit?.record(error) }
     }
 
     /// Runs `work` so that the log names the request if the process dies meanwhile.
@@ -70,10 +80,17 @@ extension APIServer {
         return try await activity.run(work)
     }
 
-    private func onSuitableThread<Answer: Sendable>(
-        _ operation: Operation, isCrowded: Bool,
+    /// - Parameter threads: Those that the request runs on already, if any.
+    func onSuitableThread<Answer: Sendable>(
+        _ operation: Operation, isCrowded: Bool, on threads: UserThreads?,
         _ work: @escaping @Sendable (Operation) async throws(APIError) -> Answer
     ) async throws(APIError) -> Answer {
+        if let threads {
+            return try await HeldResources.holding(seats: operation.slot, threads: threads) {
+                () async -> Result<Answer, APIError> in
+                do throws(APIError) { return .success(try await work(operation)) } catch { return .failure(error) }
+            }.get()
+        }
         // A component has no connection whose thread it could keep from others.
         guard
             isCrowded
@@ -87,7 +104,7 @@ extension APIServer {
     }
 
     /// - Parameter record: Gets what the client sent, and the outcome.
-    private func execute(
+    func execute(
         _ operation: Operation, by handler: OperationHandler, _ record: AuditRecord?
     ) async throws(APIError) -> Outcome {
         RequestActivity.trapIfInjected()
@@ -109,7 +126,7 @@ extension APIServer {
         // Only an HTTP request has the client's connection.
         case .connection: throw .unknownPath
         }
-        await record?.record(&outcome, of: operation)
+        if operation.deferred?.isTaken != true { await record?.record(&outcome, of: operation) }
         return outcome
     }
 

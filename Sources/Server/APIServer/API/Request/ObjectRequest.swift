@@ -3,6 +3,7 @@ public import Authentication
 public import Authorization
 import Kubernetes
 public import Registry
+import StoreCore
 public import Threads
 public import Wire
 
@@ -22,6 +23,8 @@ public struct ObjectRequest: Sendable {
     public var waitsForMemory: Bool = false
     /// Returns when the request, which has its seats, may be executed. The result is paused and released with them.
     package var turn: (@Sendable () async -> any RequestSlot)?
+    /// The user's threads, if the request is executed on them.
+    package var threads: UserThreads?
     /// The object of a create that undeletes it, in place of `body`.
     var undeleted: Message?
 
@@ -122,27 +125,34 @@ extension APIServer {
     }
 
     func response(to request: ExecutedRequest) async -> ObjectResponse {
-        let context: RequestContext = request.context
-        await context.audit?.answer(request.result)
+        await response(to: request.context, request.result)
+    }
+
+    func response(to context: RequestContext, _ result: Result<Outcome, APIError>) async -> ObjectResponse {
+        await context.audit?.answer(result)
         return ObjectResponse(
-            result: request.result, warnings: context.warnings?.shortened ?? [],
-            observation: observe(context, code: request.result.httpStatus), slot: context.slot)
+            result: result, warnings: context.warnings?.shortened ?? [],
+            observation: observe(context, code: result.httpStatus), slot: context.slot)
     }
 
     /// - Parameter place: Nil for a request that needs one of its own.
-    func execute(_ request: ObjectRequest, in batch: AtomicBatch? = nil, at place: RequestSeats? = nil) async
-        -> ExecutedRequest
-    {
+    func execute(
+        _ request: ObjectRequest, in batch: AtomicBatch? = nil, at place: RequestSeats? = nil, mayDefer: Bool = false
+    ) async -> ExecutedRequest {
         var context = RequestContext(
             from: request.sender, request.target, method: request.method, query: request.parameters)
         context.arrival = metrics.begin(method: context.method)
         context.waitsForMemory = request.waitsForMemory
+        context.threads = request.threads
         context.batch = batch
+        context.mayDefer = mayDefer
         context.place = place
         let result: Result<Outcome, APIError> = await process(&context) { (context) async throws(APIError) in
             // Seats come first. In the other order, each could wait for the other.
             if place == nil, let turn = request.turn {
-                let slot = JointSlot(context.slot, await turn())
+                let seats = context.slot
+                let slot = JointSlot(seats, await turn())
+                context.place?.seats = seats
                 context.place?.slot = slot
             }
             return try await decode(request, &context)
@@ -182,15 +192,18 @@ extension APIServer {
         registry.resources.current.definition(apiVersion: apiVersion, name: name, kind: kind)?.resource
     }
 
-    /// Returns the uid of a target's object as this member has it, without authorization. Nil if there is no such object,
-    /// or if it cannot be read, which a request for it reports.
-    package func uid(of target: RequestTarget) -> String? {
+    /// The newest revision that this member has.
+    package var revision: Revision { registry.storage.revision }
+
+    /// Returns the uid that a target's object had at a revision, without authorization. Nil if there was no such object,
+    /// if the revision is compacted, or if the object cannot be read, which a request for it reports.
+    package func uid(of target: RequestTarget, at revision: Revision) -> String? {
         let apiVersion: String = target.group.isEmpty ? target.version : "\(target.group)/\(target.version)"
         guard let name = target.name,
             let definition = registry.resources.current.definition(
                 apiVersion: apiVersion, name: target.resource, kind: "")
         else { return nil }
-        return try? registry.uid(of: definition, namespace: target.namespace, name: name)
+        return try? registry.uid(of: definition, namespace: target.namespace, name: name, at: revision)
     }
 }
 

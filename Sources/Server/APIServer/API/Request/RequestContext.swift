@@ -30,7 +30,11 @@ struct RequestContext: Sendable {
     var opensCall: Bool = false
     /// Whether its connection has so many writes in flight that one thread should not execute them all.
     var isCrowded: Bool = false
+    /// The user's threads, if it runs on them already.
+    var threads: UserThreads?
     var batch: AtomicBatch?
+    /// Whether the entry point takes its last write.
+    var mayDefer: Bool = false
     /// Nil if metrics do not count it.
     var arrival: Metrics.RequestStart?
 
@@ -50,6 +54,8 @@ struct RequestContext: Sendable {
     var counted: RequestClass?
     /// Nil until it has an operation.
     var warnings: Warnings?
+    /// Nil unless its operation may leave a write.
+    var deferral: Deferral?
 
     init(from sender: RequestSender?, _ target: RequestTarget, method: String, query: QueryParameters) {
         self.sender = sender

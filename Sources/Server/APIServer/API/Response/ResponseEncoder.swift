@@ -169,9 +169,20 @@ extension EncodedObject {
         guard revision != .none, encoding != .yaml else {
             return ObjectCodec.encode(try tree(), encoding.codec, into: &writer)
         }
+        // The array outlives the span, which ends with this statement.
+        try Self.write(unsafe bytes.span.bytes, of: type, at: revision, as: encoding, to: &writer)
+    }
+
+    /// Appends what ``encoded(as:)`` returns for a stored object, without copying it first.
+    package static func write(
+        _ bytes: RawSpan, of type: MessageType, at revision: Revision, as encoding: ResponseFormat.Encoding,
+        to writer: inout ByteWriter
+    ) throws(APIError) {
+        guard encoding != .yaml else {
+            let copy = unsafe bytes.withUnsafeBytes { unsafe Array($0) }
+            return try EncodedObject(type: type, bytes: copy, revision: revision).write(.yaml, to: &writer)
+        }
         do throws(ProtobufError) {
-            // The array outlives the span, which is used only in this block.
-            let bytes = unsafe bytes.span.bytes
             if encoding == .protobuf {
                 try writer.appendEnveloped(
                     bytes, apiVersion: type.apiVersion, kind: type.kind, resourceVersion: revision.number)

@@ -19,53 +19,60 @@ struct ObjectWriter {
     var isEmpty: Bool { writer.bytes.isEmpty }
     var isFull: Bool { writer.bytes.count >= Self.messageBytesMin }
 
-    /// Whether another object of this size would make the message too large for clients.
-    private func overflows(with bytes: [UInt8]) -> Bool {
-        writer.bytes.count + bytes.count + Self.overheadBytes > GRPCServer.messageBytesMax
-    }
-
     /// For revisions and flags at the end of a message.
     private static let overheadBytes = 64 * 1024
+    /// Most messages are shorter. A longer one gets its whole capacity at once.
+    private static let shortBytesMax: Int = 16 * 1024
 
     /// Adds an object, or a change if there is a kind.
     ///
+    /// - Parameter element: Any writer. It saves an allocation for each object.
     /// - Returns: The message that has to be sent first, if the object does not fit in it. An object that exceeds the
     ///   usual limit by itself gets a message of its own.
     mutating func add(
-        _ object: EncodedObject, of selection: Int, _ kind: ChangeKind? = nil
-    ) throws(GRPCStatus) -> FieldWriter? {
-        var element = try message(object, selection)
-        if let kind {
-            var change = FieldWriter()
-            change.add(1, kind.rawValue)
-            change.addElement(2, element)
-            element = change.bytes
+        _ object: RawSpan, of type: MessageType, at revision: Revision, selection: Int, _ kind: ChangeKind? = nil,
+        using element: inout ByteWriter
+    ) throws(APIError) -> FieldWriter? {
+        // With the likely size of its length, a field need not be moved.
+        let bytesMin = view == .object ? object.byteCount : 0
+        element.removeAll()
+        try element.appendField(1, bytesMin: bytesMin) { [view, encoding] (element) throws(APIError) in
+            if let kind { element.appendField(1, varint: kind.rawValue) }
+            let changed = kind == nil ? nil : element.beginField(2)
+            try element.appendNames(of: object, type, revision, selection: selection)
+            if view == .object {
+                try element.appendField(6, bytesMin: bytesMin) { (field) throws(APIError) in
+                    try EncodedObject.write(
+                        object, of: type, at: revision, as: encoding.response(for: type), to: &field)
+                }
+            }
+            if let changed { element.endField(changed) }
         }
-        let full: FieldWriter? = overflows(with: element) ? take() : nil
-        writer.addElement(1, element)
-        return full.flatMap { $0.bytes.isEmpty ? nil : $0 }
+        let overflows = writer.bytes.count + element.count + Self.overheadBytes > GRPCServer.messageBytesMax
+        let full: FieldWriter? = overflows && !isEmpty ? take() : nil
+        if writer.bytes.count > Self.shortBytesMax { writer.reserveCapacity(Self.messageBytesMin + Self.overheadBytes) }
+        element.withBytes { writer.add(encoded: $0) }
+        return full
     }
 
     /// Returns the collected objects and begins anew.
-    mutating func take() -> FieldWriter {
-        defer { writer = FieldWriter() }
-        return writer
-    }
+    mutating func take() -> FieldWriter { exchange(&writer, with: FieldWriter()) }
+}
 
-    private func message(_ object: EncodedObject, _ selection: Int) throws(GRPCStatus) -> [UInt8] {
-        var message = FieldWriter()
-        do throws(APIError) {
-            let header: ObjectHeader
-            do throws(ProtobufError) { header = try ObjectHeader(object.bytes) } catch {
-                throw .internalError("a stored \(object.type.kind) cannot be read: \(error)")
-            }
-            message.add(1, UInt64(selection))
-            message.add(2, header.namespace)
-            message.add(3, header.name)
-            message.add(4, header.uid)
-            message.add(5, "\(object.revision)")
-            if view == .object { message.add(6, try object.encoded(as: encoding.response(for: object.type))) }
-        } catch { throw GRPCStatus(error) }
-        return message.bytes
+extension ByteWriter {
+    fileprivate mutating func appendNames(
+        of object: RawSpan, _ type: MessageType, _ revision: Revision, selection: Int
+    ) throws(APIError) {
+        let header: ObjectHeader
+        do throws(ProtobufError) { header = try ObjectHeader(object) } catch {
+            throw .internalError("a stored \(type.kind) cannot be read: \(error)")
+        }
+        if selection > 0 { appendField(1, varint: UInt64(selection)) }
+        if !header.namespace.isEmpty { appendField(2, header.namespace) }
+        appendField(3, header.name)
+        appendField(4, header.uid)
+        let start = beginField(5)
+        append(decimal: revision.number)
+        endField(start)
     }
 }

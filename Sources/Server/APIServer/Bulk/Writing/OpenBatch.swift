@@ -15,6 +15,7 @@ struct OpenBatch: Sendable {
         let isAtomic: Bool
         let isDryRun: Bool
         let account: CallAccount
+        let user: String
         let deadline: RepetitionDeadline = RepetitionDeadline()
 
         fileprivate init(_ batch: Batch, _ account: CallAccount) {
@@ -23,19 +24,22 @@ struct OpenBatch: Sendable {
             isAtomic = batch.isAtomic
             isDryRun = batch.isDryRun
             self.account = account
+            user = account.user.user
         }
     }
 
     /// One operation, or all of an atomic batch.
     struct Job: Sendable {
-        let operations: [PlannedOperation]
+        var operations: [PlannedOperation]
         let settings: Settings
+
+        var hasPrerequisite: Bool { operations.indices.contains { operations[$0].dependence.place.isPrerequisite } }
     }
 
     let waitsForAllBefore: Bool
     let messageBytes: Int
     /// Nil for an operation that is being executed, or cannot be.
-    private(set) var operations: [PlannedOperation?] = []
+    private var operations: [PlannedOperation?] = []
     private let id: UInt64
     private let settings: Settings
     private let memory: UserPool.Share
@@ -57,6 +61,7 @@ struct OpenBatch: Sendable {
         settings = Settings(batch, account)
         memory = account.charge(received: messageBytes + batch.operations.count * Self.operationBytes)
         outcomes = Array(repeating: nil, count: batch.operations.count)
+        operations.reserveCapacity(batch.operations.count)
         let planner = OperationPlanner(batch, from: account.sender) { apiVersion, name, kind in
             server.resource(apiVersion: apiVersion, name: name, kind: kind)
         }
@@ -77,6 +82,7 @@ struct OpenBatch: Sendable {
     }
 
     var isAtomic: Bool { settings.isAtomic }
+    var dependences: [OperationSchedule.Dependence?] { operations.indices.map { operations[$0]?.dependence } }
 
     /// Whether its outcomes should not wait for the rest. Operations may be waiting for their memory.
     var holdsTooMuch: Bool { outcomeBytes > Self.outcomeBytesMax || outcomeBytes > 0 && settings.account.isAtLimit }

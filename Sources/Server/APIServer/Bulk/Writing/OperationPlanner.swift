@@ -11,32 +11,38 @@ struct ObjectKey: Hashable, Sendable {
     var resource: String
     var namespace: String
     var name: String
+
+    /// The other parts seldom differ within a call.
+    func hash(into hasher: inout Hasher) {
+        hasher.combine(namespace)
+        hasher.combine(name)
+    }
 }
 
 /// An operation, ready to be executed.
 struct PlannedOperation: Sendable {
     var id: UInt64 = 0
     var request: ObjectRequest
-    /// Nil if the server chooses the object's name.
-    let key: ObjectKey?
+    let dependence: OperationSchedule.Dependence
     var repetition: Repetition
-    /// The body once an attempt may have taken effect; nil if it stays the same.
-    var repeatedBody: [UInt8]?
-    /// Of a delete without preconditions.
+    /// Of a delete without preconditions. Gets the uid for its repetitions.
     var unconditional: (deletion: BulkOperation.Deletion, isDryRun: Bool)?
+
+    /// The body once an attempt may have taken effect; nil if it stays the same.
+    var repeatedBody: [UInt8]? {
+        unconditional.flatMap { $0.deletion.uid.isEmpty ? nil : $0.deletion.body(isDryRun: $0.isDryRun) }
+    }
 
     mutating func prepareRepetition(_ attempts: Repetition) {
         request.requestID?.isNew = false
         if attempts.mayHaveTakenEffect, let repeatedBody { request.body = repeatedBody }
     }
 
-    /// Makes a delete without preconditions repeatable. Its repetitions get the uid of the object that has the name before
+    /// Makes a delete without preconditions repeatable. Its repetitions get the uid of the object that had the name before
     /// the first attempt, so that they cannot delete a later one.
     mutating func limitRepetitions(toUID uid: (RequestTarget) -> String?) {
         guard let unconditional, let found = uid(request.target) else { return }
-        var deletion: BulkOperation.Deletion = unconditional.deletion
-        deletion.uid = found
-        repeatedBody = deletion.body(isDryRun: unconditional.isDryRun)
+        self.unconditional?.deletion.uid = found
         repetition = Repetition(
             .findsNothing, isRepeatableByClient: false, hasSeveralWrites: request.target.hasSeveralWrites,
             isDryRun: unconditional.isDryRun)
@@ -127,7 +133,12 @@ struct OperationPlanner: Sendable {
         let repetition: Repetition = Repetition(
             repeatability, isRepeatableByClient: isRepeatableByClient,
             hasSeveralWrites: draft.request.target.hasSeveralWrites, isDryRun: batch.isDryRun)
-        return PlannedOperation(request: draft.request, key: draft.key, repetition: repetition)
+        let target = draft.request.target
+        let place = OrderPlace(
+            target.subresource == nil ? Prerequisite(group: target.group, resource: target.resource) : nil,
+            namespace: target.namespace ?? "",
+            isAddition: target.verb == "create" || draft.request.mediaType == PatchKind.apply.rawValue)
+        return PlannedOperation(request: draft.request, dependence: .init(draft.key, place), repetition: repetition)
     }
 
     /// Finds the object of an operation: in its target, in the object, then in the defaults of the batch.

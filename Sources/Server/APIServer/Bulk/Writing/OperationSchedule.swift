@@ -1,4 +1,5 @@
 import DequeModule
+import Registry
 
 /// Decides when the operations of one stream are executed and when its client may send more. Has no tasks.
 struct OperationSchedule {
@@ -19,6 +20,15 @@ struct OperationSchedule {
         var index: Int
     }
 
+    /// What an operation waits for.
+    struct Dependence: Sendable {
+        /// Nil if the server chooses the object's name.
+        let key: ObjectKey?
+        let place: OrderPlace
+
+        init(_ key: ObjectKey?, _ place: OrderPlace) { (self.key, self.place) = (key, place) }
+    }
+
     enum Action: Equatable {
         case run(Position)
         /// Every operation of the batch is finished.
@@ -29,6 +39,7 @@ struct OperationSchedule {
 
     private struct OpenBatch {
         let keys: [ObjectKey?]
+        let places: [OrderPlace?]
         let isAtomic: Bool
         let operationCount: Int
         let bytes: Int
@@ -36,14 +47,17 @@ struct OperationSchedule {
 
         /// The objects of what is executed at this index: an atomic batch is executed as a whole, at index 0.
         func keys(at index: Int) -> ArraySlice<ObjectKey?> { isAtomic ? keys[...] : keys[index...index] }
+
+        func places(at index: Int) -> ArraySlice<OrderPlace?> { isAtomic ? places[...] : places[index...index] }
     }
 
     private let limits: Limits
     private var batches: [Int: OpenBatch] = [:]
     /// The objects of unfinished operations, with the operations that wait for them.
     private var waiting: [ObjectKey: Deque<Position>] = [:]
-    /// Of atomic batches that wait for several objects, how many these are.
-    private var objectsAwaited: [Position: Int] = [:]
+    private var order = PrerequisiteOrder()
+    /// Of operations that wait for several objects or stages of ``order``, how many these are.
+    private var awaitedCounts: [Position: Int] = [:]
     private var ready: Deque<Position> = []
     private var runningCount = 0
     private var unansweredCount = 0
@@ -64,19 +78,24 @@ struct OperationSchedule {
     /// Adds a batch that was read.
     ///
     /// - Parameters:
-    ///   - keys: The object of each operation, if it is known.
+    ///   - operations: Nil for one that is not executed.
     ///   - isAtomic: Whether the operations are executed together, as the one with index 0.
     mutating func receive(
-        batch: Int, keys: [ObjectKey?], bytes: Int, waitsForAllBefore: Bool = false, isAtomic: Bool = false
+        batch: Int, operations: [Dependence?], bytes: Int, waitsForAllBefore: Bool = false, isAtomic: Bool = false
     ) -> [Action] {
         isReading = false
-        var seen: Set<ObjectKey?> = []
+        var (keys, places): ([ObjectKey?], [OrderPlace?]) = (operations.map { $0?.key }, operations.map { $0?.place })
+        if isAtomic {
+            var seen: Set<ObjectKey?> = []
+            keys = keys.filter { seen.insert($0).inserted }
+            places = places.contains { $0?.isPrerequisite == true } ? [.alone] : Array(Set(places))
+        }
         batches[batch] = OpenBatch(
-            keys: isAtomic ? keys.filter { seen.insert($0).inserted } : keys, isAtomic: isAtomic,
-            operationCount: keys.count, bytes: bytes, unfinishedCount: isAtomic ? 1 : keys.count)
-        unansweredCount += keys.count
+            keys: keys, places: places, isAtomic: isAtomic, operationCount: operations.count, bytes: bytes,
+            unfinishedCount: isAtomic ? 1 : operations.count)
+        unansweredCount += operations.count
         unansweredBytes += bytes
-        guard !keys.isEmpty else { return [.answer(batch: batch)] + next() }
+        guard !operations.isEmpty else { return [.answer(batch: batch)] + next() }
         if waitsForAllBefore, unfinishedCount > 0 { heldBatch = batch } else { admit(batch) }
         return next()
     }
@@ -85,6 +104,9 @@ struct OperationSchedule {
         runningCount -= 1
         unfinishedCount -= 1
         for case let key? in batches[position.batch]?.keys(at: position.index) ?? [] { release(key) }
+        for case let place? in batches[position.batch]?.places(at: position.index) ?? [] {
+            for successor in order.finish(at: place) { release(Position(number: successor)) }
+        }
         return finishInBatch(position)
     }
 
@@ -93,8 +115,12 @@ struct OperationSchedule {
             waiting[key] = nil
             return
         }
-        if let count = objectsAwaited.removeValue(forKey: successor), count > 1 {
-            objectsAwaited[successor] = count - 1
+        release(successor)
+    }
+
+    private mutating func release(_ successor: Position) {
+        if let count = awaitedCounts.removeValue(forKey: successor), count > 1 {
+            awaitedCounts[successor] = count - 1
         } else {
             ready.append(successor)
         }
@@ -125,15 +151,14 @@ struct OperationSchedule {
             let position = Position(batch: batch, index: index)
             var awaited = 0
             for case let key? in open.keys(at: index) {
-                if waiting[key] == nil {
-                    waiting[key] = []
-                } else {
-                    waiting[key]?.append(position)
-                    awaited += 1
-                }
+                if waiting[key]?.append(position) == nil { waiting[key] = [] } else { awaited += 1 }
+            }
+            for case var place? in open.places(at: index) {
+                if awaited > 0 { place.mayGoAhead = false }
+                awaited += order.add(position.number, at: place)
             }
             if awaited == 0 { ready.append(position) }
-            if awaited > 1 { objectsAwaited[position] = awaited }
+            if awaited > 1 { awaitedCounts[position] = awaited }
         }
     }
 
@@ -150,5 +175,13 @@ struct OperationSchedule {
             actions.append(.read)
         }
         return actions
+    }
+}
+
+extension OperationSchedule.Position {
+    fileprivate var number: Int { batch * BulkService.batchOperationsMax + index }
+
+    fileprivate init(number: Int) {
+        (batch, index) = number.quotientAndRemainder(dividingBy: BulkService.batchOperationsMax)
     }
 }

@@ -46,6 +46,8 @@ final class WebhookTurns: Sendable {
         at webhook: String, timeoutSeconds: Int = WebhookTurns.fullTimeoutSeconds, for operation: Operation,
         holding object: Message? = nil
     ) async throws(APIError) -> Turn? {
+        // A refused write must not call the webhook again.
+        operation.deferred?.decline()
         guard operation.takesTurns else { return nil }
         let caller: UserAccount = UserAccount(operation.caller)
         let bytes: Int = Self.waiterBytes + Budget.suspended { object.map { ObjectCodec.bytes($0).count } ?? 0 }

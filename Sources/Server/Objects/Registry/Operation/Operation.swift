@@ -39,6 +39,8 @@ public struct Operation: Sendable {
     package var webhookTime: WaitingTime?
     /// The atomic batch that the operation belongs to; nil if it is executed alone.
     package var batch: AtomicBatch?
+    /// Takes its last write; nil if it waits for that. The operations that it causes always wait.
+    package var deferred: DeferredWrite?
     /// The store's revision before a change was authorized; nil if the caller's rights depend on no namespace.
     package var authorizedAt: Revision?
     /// What was authorized then; nil if it is this operation.

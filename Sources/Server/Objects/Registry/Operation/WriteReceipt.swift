@@ -13,7 +13,7 @@ package final class WriteReceipt: Sendable {
 
     package var hasWritten: Bool { written.load(ordering: .relaxed) }
 
-    func add(_ revision: Revision) {
+    package func add(_ revision: Revision) {
         written.store(true, ordering: .relaxed)
         receive(revision)
     }

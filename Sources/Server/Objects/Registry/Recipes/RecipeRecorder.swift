@@ -64,6 +64,7 @@ final class RecipeRecorder: Sendable {
         let rehearsal: RecipeRecorder = RecipeRecorder()
         var operation: Operation = original
         operation.slot = nil
+        operation.deferred = nil
         operation.audit = rehearsal
         operation.warnings = Warnings()
         let outcome: Outcome? = try? await rehearsal.registry(like: registry, at: now, choices).executeHere(

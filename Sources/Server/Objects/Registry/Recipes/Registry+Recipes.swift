@@ -67,7 +67,7 @@ extension Registry {
             throw APIError.forbidden(operation.qualified, name, because: why).triggered(by: .quota)
         case .written(let revision): object.revision = revision
         }
-        if let json = recipe.json {
+        if let json = recipe.json, !AtomicBatch.isPending(object.revision) {
             variables.append("\(object.revision.number)", .version)
             _ = try object.json?.line(of: object) { json.filled(with: variables) }
         }

@@ -62,7 +62,7 @@ package final class AtomicBatch: Sendable {
     private let state = Mutex(State())
 
     /// Revisions are not known before the batch is stored. Until then, each write has one that no object can have.
-    private static let firstRevision: Int64 = 1 << 62
+    static let firstRevision: Int64 = 1 << 62
 
     /// Whether a revision is that of a batch's write.
     static func isPending(_ revision: Revision) -> Bool { revision.number >= firstRevision }

@@ -6,21 +6,35 @@ import StoreCore
 // if a claim was written after the member's view of allocations. A claim is deleted with its service, or when the
 // service gives its value back.
 
+extension ObjectStorage.Companions {
+    /// Returns the write of an object, or its deletion if `value` is nil, together with these.
+    fileprivate func transaction(_ key: [UInt8], _ value: [UInt8]?, expecting expected: Revision) -> Transaction {
+        var write = Transaction(
+            if: [Compare(key, .equal, .modRevision(expected))] + containers.map(\.compare),
+            then: [value.map { .put(key: key, value: $0) } ?? .delete(.key(key))], merging: usage)
+        for claim in claims {
+            write.compares.append(Compare(claim, .less, .modRevision(claimsSeen.next)))
+            write.success.append(.put(key: claim, value: []))
+        }
+        addFollowing(to: &write)
+        return write
+    }
+
+    /// The same in its cheapest form, for a caller that needs no reason for a refusal.
+    func proposal(_ key: [UInt8], _ value: [UInt8]?, expecting expected: Revision) -> StoreCore.Proposal {
+        guard isEmpty else { return .transaction(transaction(key, value, expecting: expected)) }
+        return value.map { .put(key: key, value: $0, expected: expected) } ?? .delete(key: key, expected: expected)
+    }
+}
+
 extension Store {
     /// ``ObjectStorage/put(_:_:expecting:with:)``, as one transaction.
     func put(
         _ key: [UInt8], _ value: [UInt8], expecting expected: Revision, with companions: ObjectStorage.Companions
     ) async throws(StoreError) -> ObjectStorage.WriteResult {
         let usage = companions.usage
-        var write = Transaction(
-            if: [Compare(key, .equal, .modRevision(expected))], then: [.put(key: key, value: value)], merging: usage,
-            else: ([key] + usage.map(\.key)).map { .range(RangeQuery(.key($0))) })
-        for container in companions.containers { write.compares.append(container.compare) }
-        for claim in companions.claims {
-            write.compares.append(Compare(claim, .less, .modRevision(companions.claimsSeen.next)))
-            write.success.append(.put(key: claim, value: []))
-        }
-        companions.addFollowing(to: &write)
+        var write = companions.transaction(key, value, expecting: expected)
+        write.failure = ([key] + usage.map(\.key)).map { .range(RangeQuery(.key($0))) }
         let result = try await propose(write)
         if result.succeeded { return .written(result.revision) }
         let found = result.results.map { result in
@@ -39,10 +53,8 @@ extension Store {
     func delete(
         _ key: [UInt8], expecting expected: Revision, with companions: ObjectStorage.Companions
     ) async throws(StoreError) -> Revision {
-        var deletion = Transaction(
-            if: [Compare(key, .equal, .modRevision(expected))], then: [.delete(.key(key))],
-            merging: companions.usage, else: [.range(RangeQuery(.key(key)))])
-        companions.addFollowing(to: &deletion)
+        var deletion = companions.transaction(key, nil, expecting: expected)
+        deletion.failure = [.range(RangeQuery(.key(key)))]
         let result = try await propose(deletion)
         guard !result.succeeded, case .range(let found) = result.results.first else { return result.revision }
         throw .conflict(current: found.entries.first?.modRevision ?? .none)

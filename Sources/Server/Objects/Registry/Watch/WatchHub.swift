@@ -380,6 +380,13 @@ extension WatchHub {
     func writing<Result>(
         _ object: EncodedObject, at key: [UInt8], _ write: () async throws(StoreError) -> Result
     ) async throws(StoreError) -> Result {
+        let place = try beginWriting(object, at: key)
+        defer { endWriting(at: place) }
+        return try await write()
+    }
+
+    /// The first half of ``writing(_:at:_:)``. Returns the place for ``endWriting(at:)``.
+    func beginWriting(_ object: EncodedObject, at key: [UInt8]) throws(StoreError) -> UInt64 {
         var object = object
         if !object.isCanonical, !object.isValidCustom {
             let (isCanonical, problem) = Budget.suspended {
@@ -390,9 +397,10 @@ extension WatchHub {
         }
         let place = key.fingerprint
         ownWrites.withLock { [object] in $0[place] = object }
-        defer { ownWrites.withLock { $0[place] = nil } }
-        return try await write()
+        return place
     }
+
+    func endWriting(at place: UInt64) { ownWrites.withLock { $0[place] = nil } }
 
     /// Runs the removal of an object. If this process has just written it, both events share its JSON.
     func removing(
