@@ -33,7 +33,7 @@ def run(tmp_path_factory):
         "CGO_ENABLED": "0",
         # Unoptimized code compiles faster. Without paths, all checkouts share Go's build cache.
         "GOFLAGS": "-trimpath '-gcflags=all=-N -l -dwarf=false'",
-        "TEST_RETRY_CASES": str(ROOT / "Tests/BulkTests/Cases/retries.txt"),
+        "TEST_CASES": str(ROOT / "Tests/BulkTests/Cases"),
         "TEST_SERVER_ADDRESS": f"127.0.0.1:{free_ports(1)[0]}",
     }
 

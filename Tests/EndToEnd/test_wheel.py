@@ -33,7 +33,8 @@ class Account:
                         wheel, "kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv==0.13.15"], check=True)
         (home / "dependencies" / wheel.name).unlink()
         shutil.copytree(ROOT / "Tests/Wheel", home / "tests")
-        shutil.copy(ROOT / "Tests/BulkTests/Cases/retries.txt", home / "tests")
+        for cases in ("retries.txt", "prerequisites.txt"):
+            shutil.copy(ROOT / "Tests/BulkTests/Cases" / cases, home / "tests")
         (home / "tmp").mkdir()
         (home / "deploy").mkdir()
         shutil.copy(ROOT / "docs/demo/three-tiers.yaml", home / "deploy")

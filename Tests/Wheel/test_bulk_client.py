@@ -139,6 +139,35 @@ def test_objects_can_follow_their_namespace_and_definition(client):
     assert len(client.read(Selection("example.com/v1", "widgets"), Selection("v1", "pods", "widgets")).objects) == 2
 
 
+def test_pods_get_the_account_and_the_limits_that_precede_them(client):
+    spec = {"serviceAccountName": "worker", "containers": [{"name": "a", "image": "a"}]}
+    client.create([
+        {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "worker"}},
+        {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "defaults"},
+         "spec": {"limits": [{"type": "Container", "default": {"memory": "8Mi"}}]}},
+        *({"apiVersion": "v1", "kind": "Pod", "metadata": {"generateName": "a-"}, "spec": spec} for _ in range(50))])
+    pods = client.read(Selection("v1", "pods", client.namespace)).objects
+    assert [pod["spec"]["containers"][0]["resources"]["limits"] for pod in pods] == [{"memory": "8Mi"}] * 50
+
+
+def test_the_documents_of_a_file_are_accepted(client):
+    documents = [
+        None, config_map("a"), {"apiVersion": "v1", "kind": "List", "items": None},
+        {"apiVersion": "v1", "kind": "List", "items": [config_map("b"), {"kind": "List", "items": [config_map("c")]}]},
+        {"apiVersion": "v1", "kind": "ConfigMapList", "items": [{"metadata": config_map("d")["metadata"]}]}, None]
+    text = yaml.safe_dump_all(documents)
+    assert [outcome.name for outcome in client.create(yaml.safe_load_all(text))] == list("abcd") == names(client)
+    assert [outcome.code for outcome in client.apply(yaml.safe_load_all(text))] == [200] * 4
+    for outcome in client.submit([Create(None), Create(documents[3])]):
+        assert outcome.rejected and "pass the documents to `create` or `apply`" in outcome.message
+
+
+def test_the_result_of_to_dict_is_rejected_with_its_cause(client):
+    model = models.V1ConfigMap(api_version="v1", kind="ConfigMap", metadata=models.V1ObjectMeta(name="a"))
+    with pytest.raises(RejectedError, match=r"pass the model itself, not the result of its `to_dict\(\)`"):
+        client.create([model.to_dict()])
+
+
 def test_rejected_objects_are_named(client):
     objects = [config_map("a"), config_map("B"), {**config_map("c"), "dta": {}}]
     with pytest.raises(RejectedError, match="3 of 3 operations"):

@@ -41,7 +41,7 @@ func (c codec) encode(object runtime.Object) ([]byte, identity, error) {
 	if err != nil {
 		return nil, identity{}, fmt.Errorf("%T is not a single object with metadata", object)
 	}
-	id := identity{kind: kind.Kind, objectName: objectName{metadata.GetNamespace(), metadata.GetName()}}
+	id := identityOf(kind.GroupKind(), metadata.GetNamespace(), metadata.GetName())
 	// Some custom resources have protobuf methods too, but the server accepts them only as JSON.
 	if message, ok := object.(marshaler); ok && strings.HasPrefix(value.Type().PkgPath(), "k8s.io/api/") {
 		data, err := envelope(message, kind)

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	bulkv1 "martlet.dev/bulk/v1"
 )
@@ -21,14 +22,12 @@ type objectName struct{ namespace, name string }
 type identity struct {
 	objectName
 	kind string
+	// Nil for a kind that admission does not read.
+	prerequisite *prerequisite
 }
 
-// stage is the kind if other objects can depend on it, and otherwise empty.
-func (id identity) stage() string {
-	if id.kind == "Namespace" || id.kind == definitionKind {
-		return id.kind
-	}
-	return ""
+func identityOf(kind schema.GroupKind, namespace, name string) identity {
+	return identity{objectName{namespace, name}, kind.Kind, findPrerequisite(kind.Group, kind.Kind)}
 }
 
 type encoded struct {
@@ -45,6 +44,14 @@ type entry struct {
 	outcome      *Outcome
 	// The outcome of an operation that cannot be sent.
 	rejection *Outcome
+}
+
+// role is nil unless the operation writes a prerequisite itself, and not a subresource such as its status.
+func (e *entry) role() *prerequisite {
+	if e.message.GetTarget().GetSubresource() != "" {
+		return nil
+	}
+	return e.prerequisite
 }
 
 func (e *entry) await(earlier *entry) {

@@ -86,13 +86,14 @@ func (o Apply) encode(codec, string) (encoded, error) {
 		return encoded{}, err
 	}
 	var head struct {
-		Kind     string
-		Metadata struct{ Namespace, Name string }
+		APIVersion, Kind string
+		Metadata         struct{ Namespace, Name string }
 	}
 	if json.Unmarshal(data, &head) != nil || head.Kind == "" {
 		return encoded{}, fmt.Errorf("%T has no kind, or invalid metadata: use an apply configuration", o.Configuration)
 	}
-	id := identity{kind: head.Kind, objectName: objectName{head.Metadata.Namespace, head.Metadata.Name}}
+	kind := schema.FromAPIVersionAndKind(head.APIVersion, head.Kind).GroupKind()
+	id := identityOf(kind, head.Metadata.Namespace, head.Metadata.Name)
 	return encoded{id, &bulkv1.Operation{
 		Target: &bulkv1.Target{Subresource: o.Subresource},
 		Action: &bulkv1.Operation_Apply{Apply: &bulkv1.Apply{Object: data, Force: o.Force}},
@@ -130,7 +131,10 @@ func (o Delete) encode(codec, string) (encoded, error) {
 }
 
 func (t Target) identity() identity {
-	return identity{objectName: objectName{t.Namespace, t.Name}}
+	return identity{
+		objectName:   objectName{t.Namespace, t.Name},
+		prerequisite: findPrerequisite(t.Resource.Group, t.Resource.Resource),
+	}
 }
 
 func (t Target) message() *bulkv1.Target {

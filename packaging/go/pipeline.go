@@ -73,7 +73,7 @@ func (p *pipeline) run(ctx context.Context, yield func(Outcome, error) bool) err
 				return nil
 			}
 		}
-		if p.held != nil && p.window.accepts(p.held) {
+		if p.held != nil && p.window.hasRoom() {
 			p.window.add(p.held)
 			p.held = nil
 		}

@@ -50,7 +50,7 @@ func TestTheSharedRetryCases(t *testing.T) {
 		"delete":      bulk.Delete{Target: target("a")},
 	}
 	effects := map[string]bulk.Effect{"done": bulk.EffectDone, "rejected": bulk.EffectNotDone, "unknown": bulk.EffectUnknown}
-	path := cmp.Or(os.Getenv("TEST_RETRY_CASES"), "../../Tests/BulkTests/Cases/retries.txt")
+	path := cmp.Or(os.Getenv("TEST_CASES"), "../../Tests/BulkTests/Cases") + "/retries.txt"
 	f := setUp()
 	for _, line := range strings.Split(string(must(os.ReadFile(path))), "\n") {
 		if line == "" || line[0] == '#' {

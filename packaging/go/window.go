@@ -1,57 +1,74 @@
 package bulk
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 const batchBytesMax = messageBytesMax / 4
 
 // window has the operations whose outcomes are not yielded yet, and decides which of them can be sent. An operation
-// waits for the earlier ones on its object, so that all operations in flight can be repeated in any order.
+// waits for the earlier ones on its object and on its prerequisites, so that all operations in flight can be repeated in
+// any order.
 type window struct {
 	batchSize int
 	// One more than the batches in flight, so that a batch is ready when another one is finished.
 	batchesMax int
 	isAtomic   bool
+	// Of the operations that name none.
+	namespace string
 
 	entries []*entry
 	bytes   int
 	ready   []*entry
 	// The last unfinished operation on each object, by name and namespace.
-	last map[string]map[string]*entry
+	last  map[namesake]map[string]*entry
+	order order
 }
 
-func newWindow(options Options, isAtomic bool) *window {
+// namesake tells the objects of a prerequisite from all others. Only the server knows the resources of other kinds.
+type namesake struct {
+	prerequisite *prerequisite
+	name         string
+}
+
+func newWindow(options Options, write WriteOptions) *window {
 	return &window{
-		batchSize: options.BatchSize, batchesMax: options.BatchesInFlight + 1, isAtomic: isAtomic,
-		last: map[string]map[string]*entry{},
+		batchSize: options.BatchSize, batchesMax: options.BatchesInFlight + 1, isAtomic: write.Atomic,
+		namespace: write.Namespace, last: map[namesake]map[string]*entry{},
 	}
 }
 
-func (w *window) accepts(next *entry) bool {
+func (w *window) hasRoom() bool {
 	if w.isAtomic || len(w.entries) == 0 {
 		return true
 	}
-	hasRoom := len(w.entries) < w.batchesMax*w.batchSize && w.bytes < w.batchesMax*batchBytesMax
-	return hasRoom && next.stage() == w.entries[0].stage()
+	return len(w.entries) < w.batchesMax*w.batchSize && w.bytes < w.batchesMax*batchBytesMax
 }
 
 func (w *window) add(next *entry) {
 	w.entries = append(w.entries, next)
 	w.bytes += next.bytes
 	if next.name != "" && !w.isAtomic {
-		w.order(next)
+		w.awaitNamesakes(next)
+	}
+	if !w.isAtomic {
+		isAddition := next.message.GetCreate() != nil || next.message.GetApply() != nil
+		w.order.add(next, cmp.Or(next.namespace, w.namespace), isAddition && next.awaitedCount == 0)
 	}
 	if next.awaitedCount == 0 {
 		w.ready = append(w.ready, next)
 	}
 }
 
-// order makes an operation wait for those that may have the same object. Only the server knows the resource of a kind,
-// and whether an object has a namespace.
-func (w *window) order(next *entry) {
-	namesakes := w.last[next.name]
+// awaitNamesakes makes an operation wait for those that may have the same object. Only the server knows whether an
+// object has a namespace.
+func (w *window) awaitNamesakes(next *entry) {
+	key := namesake{next.prerequisite, next.name}
+	namesakes := w.last[key]
 	if namesakes == nil {
 		namesakes = map[string]*entry{}
-		w.last[next.name] = namesakes
+		w.last[key] = namesakes
 	}
 	if next.namespace == "" {
 		for _, earlier := range namesakes {
@@ -82,14 +99,19 @@ func (w *window) takeBatch() []*entry {
 func (w *window) finish(batch []*entry, outcomes []Outcome) {
 	for index, finished := range batch {
 		finished.outcome = &outcomes[index]
-		for _, follower := range finished.followers {
+		if w.isAtomic {
+			continue
+		}
+		released := w.order.finish(finished, cmp.Or(finished.namespace, w.namespace))
+		for _, follower := range append(finished.followers, released...) {
 			if follower.awaitedCount--; follower.awaitedCount == 0 {
 				w.ready = append(w.ready, follower)
 			}
 		}
-		if namesakes := w.last[finished.name]; namesakes[finished.namespace] == finished {
+		key := namesake{finished.prerequisite, finished.name}
+		if namesakes := w.last[key]; namesakes[finished.namespace] == finished {
 			if delete(namesakes, finished.namespace); len(namesakes) == 0 {
-				delete(w.last, finished.name)
+				delete(w.last, key)
 			}
 		}
 	}

@@ -76,8 +76,8 @@ func (c *Client) Write(ctx context.Context, operations []Operation, options Writ
 // The operations are iterated in another goroutine, so they may wait for a queue. State that they share with the
 // caller's loop needs a lock.
 //
-// Operations on one object take effect in order. Namespaces and CustomResourceDefinitions take effect before the
-// operations that follow them.
+// Operations on one object take effect in order. What admission reads, such as a Namespace, a ServiceAccount, a
+// LimitRange or a webhook configuration, takes effect before the operations that follow it.
 //
 // A rejected operation is reported in its outcome. An error ends the sequence. After an error, or if the caller stops
 // early, the operations without an outcome may have taken effect. An iterator that is waiting then is not interrupted,
@@ -94,7 +94,7 @@ func (c *Client) Submit(
 		input := make(chan produced)
 		go c.produce(ctx, operations, options, input)
 		p := pipeline{
-			client: c, options: options, window: newWindow(c.options, options.Atomic), input: input,
+			client: c, options: options, window: newWindow(c.options, options), input: input,
 			results: make(chan finishedBatch, c.options.BatchesInFlight),
 		}
 		if err := p.run(ctx, yield); err != nil {

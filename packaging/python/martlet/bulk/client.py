@@ -9,7 +9,7 @@ import threading
 import time
 import uuid
 import warnings
-from collections.abc import Generator, Iterable, Iterator, Mapping
+from collections.abc import Generator, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Literal
 
@@ -19,8 +19,8 @@ import martlet.bulk.v1.bulk_pb2 as pb
 from martlet.bulk import kubeconfig as kubeconfigs
 from martlet.bulk.batches import Window, entries
 from martlet.bulk.connection import Backoff, Connection
+from martlet.bulk.documents import objects_in
 from martlet.bulk.errors import RejectedError, UnknownOutcomeError
-from martlet.bulk.models import is_model
 from martlet.bulk.operations import Apply, Create, Manifest, Operation, Outcome
 from martlet.bulk.pipeline import Pipeline
 from martlet.bulk.selections import Change, Follower, Selection, Snapshot, request_fields
@@ -74,16 +74,16 @@ class Client:
 
     # Writing
 
-    def create(self, objects: Iterable[Manifest], *, namespace: str | None = None, atomic: bool = False,
+    def create(self, objects: Iterable[Manifest | None], *, namespace: str | None = None, atomic: bool = False,
                dry_run: bool = False, run_id: str | None = None, first_index: int = 0) -> list[Outcome]:
-        """Creates objects; see `write`."""
-        return self.write(map(Create, _many(objects)), namespace=namespace, atomic=atomic, dry_run=dry_run,
+        """Creates objects; see `write`. It skips empty documents (None), and expands lists such as a `List`."""
+        return self.write(map(Create, objects_in(objects)), namespace=namespace, atomic=atomic, dry_run=dry_run,
                           run_id=run_id, first_index=first_index)
 
-    def apply(self, objects: Iterable[Manifest], *, namespace: str | None = None, atomic: bool = False,
+    def apply(self, objects: Iterable[Manifest | None], *, namespace: str | None = None, atomic: bool = False,
               dry_run: bool = False, force: bool = False) -> list[Outcome]:
-        """Creates or changes objects with server-side apply; see `write`."""
-        operations = (Apply(manifest, force) for manifest in _many(objects))
+        """Creates or changes objects with server-side apply; see `create` and `write`."""
+        operations = (Apply(manifest, force) for manifest in objects_in(objects))
         return self.write(operations, namespace=namespace, atomic=atomic, dry_run=dry_run)
 
     def write(self, operations: Iterable[Operation], *, namespace: str | None = None, atomic: bool = False,
@@ -119,10 +119,10 @@ class Client:
         It sends what it has whenever fewer than `batches_in_flight` batches are in flight. The operations are iterated
         in another thread, so they may wait for a queue.
 
-        Operations on one object take effect in order. Namespaces and CustomResourceDefinitions take effect before the
-        operations that follow them. A rejected operation raises nothing here. If a call fails or the caller stops
-        early, the operations without an outcome may have taken effect. An iterator that is waiting then is not
-        interrupted, and its next operation is dropped.
+        Operations on one object take effect in order. What admission reads, such as a Namespace, a ServiceAccount, a
+        LimitRange or a webhook configuration, takes effect before the operations that follow it. A rejected operation
+        raises nothing here. If a call fails or the caller stops early, the operations without an outcome may have taken
+        effect. An iterator that is waiting then is not interrupted, and its next operation is dropped.
 
         Args:
             namespace: For objects that name none. By default, the context's.
@@ -146,7 +146,8 @@ class Client:
             defaults=pb.Target(namespace=namespace or self.namespace), encoding=pb.ENCODING_JSON, atomic=atomic,
             dry_run=dry_run, field_manager=self._field_manager, field_validation=self._field_validation)
         sender = Sender(self._connection, settings, self._retry_seconds, self._definitions)
-        return Pipeline(sender, Window(self._batch_size, self._batches_in_flight, atomic), self._batches_in_flight)
+        window = Window(self._batch_size, self._batches_in_flight, atomic, settings.defaults.namespace)
+        return Pipeline(sender, window, self._batches_in_flight)
 
     # Reading
 
@@ -203,9 +204,3 @@ class Client:
                     self._connection.recover(error, backoff)
             finally:
                 call.cancel()
-
-
-def _many(objects: Iterable[Manifest]) -> Iterable[Manifest]:
-    if isinstance(objects, Mapping | str) or is_model(objects):
-        raise TypeError("pass a list of objects, even for one object")
-    return objects

@@ -30,7 +30,7 @@ class Pipeline:
         try:
             for entry in entries:
                 with self._changed:
-                    while not self._is_stopped and not self._window.accepts(entry):
+                    while not self._is_stopped and not self._window.has_room():
                         self._has_room.wait()
                     if self._is_stopped:
                         return

@@ -1,0 +1,36 @@
+"""Finds the objects in the documents of a file."""
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from martlet.bulk.models import is_model
+from martlet.bulk.operations import Manifest
+
+
+def objects_in(documents: Iterable[Manifest | None]) -> Iterator[Manifest]:
+    """Skips empty documents, and replaces each list, such as a `List` or a `PodList`, with its items."""
+    if isinstance(documents, Mapping | str) or is_model(documents):
+        raise TypeError("pass a list of objects, even for one object")
+    return _expanded(documents, {})
+
+
+def is_list(document: Mapping[str, Any]) -> bool:
+    """A custom kind can have such a name too, but its objects have names."""
+    if not str(document.get("kind")).endswith("List") or "items" not in document:
+        return False
+    metadata = document.get("metadata")
+    is_named = isinstance(metadata, Mapping) and bool(metadata.get("name") or metadata.get("generateName"))
+    return isinstance(document["items"], list | None) and (document["kind"] == "List" or not is_named)
+
+
+def _expanded(documents: Iterable[Manifest | None], defaults: Mapping[str, Any]) -> Iterator[Manifest]:
+    for document in documents:
+        if isinstance(document, Mapping) and is_list(document):
+            # The API server leaves the kind out of the items of a PodList.
+            kind = document["kind"].removesuffix("List")
+            item_type = {"apiVersion": document.get("apiVersion"), "kind": kind} if kind else {}
+            yield from _expanded(document["items"] or [], item_type)
+        elif isinstance(document, Mapping) and defaults:
+            yield {**defaults, **document}
+        elif document is not None:
+            yield document
