@@ -7,6 +7,7 @@ import sys
 
 import pytest
 
+from clients import fetch
 from plane import BIN, ROOT
 from skips import skip_on_this_machine
 
@@ -18,6 +19,13 @@ with contextlib.ExitStack() as stack:
     asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), seed=1, members=3, on_etcd=False)
     side, _ = production.start("martlet", asked, stack)
     print(sum(exchange.is_success for exchange in side.cluster.session.send(side.traffic.next_round())))
+"""
+BULK_ROUND = """
+import argparse, json, pathlib, sys
+import bulk
+asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), go=pathlib.Path(sys.argv[3]), members=1,
+                           kubernetes=None, on_etcd=False, production=True, rounds=1, jobs=20)
+print(json.dumps(bulk.measure(asked)["rounds"]))
 """
 
 
@@ -51,6 +59,14 @@ def test_production_requests_cost_what_is_recorded(tmp_path):
     changed = {title: count for title, count in counted.items() if not 0.75 < count / recorded[title] < 1.08}
     assert not changed, (f"if this is intended, write {changed} to instructions.json, which has {recorded}, "
                          "and explain a rise with `Cause: ...` in the commit's message")
+
+
+@pytest.mark.release
+@pytest.mark.clients("go")
+def test_each_client_of_the_bulk_benchmark_writes_its_jobs(tmp_path):
+    rounds = python("-c", BULK_ROUND, (BIN / "martlet").absolute(), tmp_path, fetch("go") / "usr")
+    assert {row: len(columns) for row, columns in rounds.items()} == {
+        "create": 3, "similar": 2, "patch": 3, "delete": 3, "read": 2, "python": 2}
 
 
 def test_equal_pods_of_a_trace_are_packed_to_the_lower_bound(tmp_path):

@@ -1,78 +1,156 @@
-"""Creates pods one by one over HTTPS and in batches over the bulk service, and prints what each costs. tools/bench calls this."""
+"""Writes a batch system's Jobs to Martlet and to kube-apiserver in alternating rounds. tools/bench calls this."""
+
 import argparse
+import contextlib
+import itertools
 import json
-import os
-import struct
+import shutil
+import statistics
+import sys
+import time
+from collections import defaultdict
+from pathlib import Path
+from typing import Any
 
-import fixtures
-import measure
+import yaml
+
 import yardstick
-from api import prepare
-from server import Server
+from arguments import positive
+from bulk_clients import Clients, Cost, Target
+from etcd import version
+from kubernetes_plane import write_kubeconfig
+from mix import planes
+from mix.cluster import EXAMPLE, PROPAGATION_SECONDS
+from mix.objects import collection_of, path_of
+from server import StartFailed
 
-BATCH_PODS = 100
-SUBMIT = "/martlet.bulk.v1.Bulk/Submit"
-GRPC = ["Content-Type: application/grpc", "te: trailers"]
+STEPS = ["create", "read", "patch", "delete"]
+ROWS = {
+    "create": "create varied Jobs", "similar": "create similar Jobs", "patch": "merge patch", "delete": "delete",
+    "read": "read", "python": "create varied Jobs in Python"}
+#: The side, and the client.
+COLUMNS = {
+    "Kubernetes": ("kubernetes", "rest"), "Martlet, REST": ("martlet", "rest"), "bulk": ("martlet", "bulk"),
+    "atomic": ("martlet", "atomic")}
+#: The slow sides get a part of the Jobs, so that none runs for much longer than the others.
+KUBERNETES_SHARE = 0.4
+PYTHON_REST_SHARE = 0.2
 
 
-def main():
-    asked = argparse.ArgumentParser()
-    asked.add_argument("--martlet", required=True)
-    asked.add_argument("--work", required=True)
-    asked.add_argument("--json", action="store_true")
-    asked.add_argument("--all", action="store_true", help="with controllers and scheduler")
-    asked.add_argument("--pods", type=int, default=10_000)
-    asked = asked.parse_args()
+class Side:
+    """One of the compared clusters. Clients use a follower, as most do behind a load balancer."""
+
+    def __init__(self, name: str, asked: argparse.Namespace, stack: contextlib.ExitStack) -> None:
+        print(f"starting {name}", file=sys.stderr)
+        work = asked.work / name
+        servers, self._processes = planes.start(name == "martlet", asked, work, stack, asked.production)
+        self._is_production = asked.production
+        self._namespaces = (f"run-{number}" for number in itertools.count())
+        followers = [one for one in servers if b"\netcd_server_is_leader 1" not in one.request("GET", "/metrics")[1]]
+        self._server = (followers or servers)[0]
+        self._kubeconfig = (work / f"m{servers.index(self._server)}/data/admin.kubeconfig" if name == "martlet"
+                            else write_kubeconfig(self._server, work))
+        self.version = self._server.expect("GET", "/version")["gitVersion"]
+        if asked.production:
+            for policy in yaml.safe_load_all((EXAMPLE / "image-policy.yaml").read_text()):
+                self._server.expect("POST", collection_of(policy), policy)
+
+    def new_target(self) -> Target:
+        name = next(self._namespaces)
+        if self._is_production:
+            self._add_team(name)
+        else:
+            self._server.expect("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
+        return Target(self._kubeconfig, self._processes, name)
+
+    def _add_team(self, name: str) -> None:
+        namespace, quota, *others = yaml.safe_load_all((EXAMPLE / "team.yaml").read_text().replace("team-a", name))
+        hard = quota["spec"]["hard"] = dict.fromkeys(quota["spec"]["hard"], "1P")
+        for one in (namespace, quota, *others):
+            self._server.expect("POST", collection_of(one), one)
+        # No controller computes the status.
+        status = {"status": {"hard": hard, "used": dict.fromkeys(hard, "0")}}
+        self._server.expect("PATCH", f"{path_of(quota)}/status", status, "application/merge-patch+json")
+        time.sleep(PROPAGATION_SECONDS)
+
+
+def run_round(clients: Clients, side: Side, way: str, count: int) -> dict[str, Cost]:
+    costs = clients.in_go(way, side.new_target(), count, [step for step in STEPS if (step, way) != ("read", "atomic")])
+    if way != "atomic":
+        costs["similar"] = clients.in_go(way, side.new_target(), count, ["create", "delete"], "-similar")["create"]
+        share = PYTHON_REST_SHARE if way == "rest" else 1
+        costs["python"] = clients.in_python(way, side.new_target(), int(count * share))
+    return costs
+
+
+def measure(asked: argparse.Namespace) -> dict[str, Any]:
+    """Returns the costs of each round by row and column."""
+    clients = Clients(asked)
+    rounds: dict[str, dict[str, list[Cost]]] = {row: defaultdict(list) for row in ROWS}
+    with contextlib.ExitStack() as stack:
+        names = ("martlet", "kubernetes") if asked.kubernetes else ("martlet",)
+        sides = {name: Side(name, asked, stack) for name in names}
+        for name, side in sides.items():
+            clients.in_go("bulk" if name == "martlet" else "rest", side.new_target(), min(asked.jobs, 500), STEPS)
+        for number in range(asked.rounds):
+            print(f"round {number + 1} of {asked.rounds}", file=sys.stderr)
+            for column, (name, way) in COLUMNS.items():
+                if name in sides:
+                    count = int(asked.jobs * (KUBERNETES_SHARE if name == "kubernetes" else 1))
+                    for row, cost in run_round(clients, sides[name], way, count).items():
+                        rounds[row][column].append(cost)
+        return {"rounds": rounds, "versions": {name: side.version for name, side in sides.items()}}
+
+
+def show(figures: dict[str, Any]) -> None:
+    def median(costs: list[Cost], key: str) -> float:
+        return statistics.median(cost[key] for cost in costs)
+
+    def ratio(columns: dict[str, list[Cost]], key: str) -> float:
+        pairs = zip(columns["bulk"], columns["Kubernetes"], strict=True)
+        return statistics.median(own[key] / other[key] for own, other in pairs)
+
+    print(f"| us of server CPU time per Job (Jobs per second) | {' | '.join(COLUMNS)} | bulk against Kubernetes |")
+    print("|---|" + "---:|" * (len(COLUMNS) + 1))
+    for row, columns in figures["rounds"].items():
+        cells = [f"{median(columns[name], 'cpu_us'):,.0f} ({median(columns[name], 'per_s'):,.0f})"
+                 if name in columns else "" for name in COLUMNS]
+        against = f"{ratio(columns, 'cpu_us'):.3f} ({ratio(columns, 'per_s'):.1f})" if "Kubernetes" in columns else ""
+        print(f"| {ROWS[row]} | {' | '.join(cells)} | {against} |")
+    print("\nMedians of the rounds, and of their ratios.", ", ".join(map(" ".join, figures["versions"].items())))
+    print(yardstick.sentence(figures["machine"]))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="tools/bench bulk")
+    parser.add_argument("--martlet", required=True)
+    parser.add_argument("--work", type=Path, required=True)
+    parser.add_argument("--go", type=Path, required=True)
+    parser.add_argument("--etcd")
+    parser.add_argument("--kubernetes", type=lambda text: Path(text).absolute())
+    parser.add_argument("--members", type=positive, default=1)
+    parser.add_argument("--production", action="store_true")
+    parser.add_argument("--rounds", type=positive, default=5)
+    parser.add_argument("--jobs", type=positive, default=5_000)
+    parser.add_argument("--json", action="store_true")
+    parser.set_defaults(on_etcd=False)
+    asked = parser.parse_args()
+    if asked.jobs < 20:
+        parser.error("--jobs must be at least 20")
+    for program in (asked.etcd, asked.kubernetes / "kube-apiserver") if asked.kubernetes else ():
+        if not program or not shutil.which(program):
+            parser.error(f"{program} is not an executable: check --kubernetes and --etcd")
     machine = yardstick.measure(asked.work)
-    with Server(asked.martlet, asked.work, not asked.all) as server:
-        prepare(server, not asked.all)
-        figures = run(server, asked)
+    try:
+        figures = measure(asked) | {"machine": machine}
+    except StartFailed as failure:
+        raise SystemExit(str(failure)) from failure
+    if asked.kubernetes:
+        figures["versions"]["with"] = version(asked.etcd)
     if asked.json:
-        print(json.dumps({**figures, "machine": machine}))
-        return
-    print("| pods created | server CPU of a pod, us | pods a second |\n|---|---:|---:|")
-    for name, cost in figures.items():
-        print(f"| {name} | {cost['server_cpu_us']:,.0f} | {cost['requests_s']:,.0f} |")
-    print("\n" + yardstick.sentence(machine))
-
-
-def run(server, asked):
-    """The same pods in three ways; h2load sends what was encoded beforehand."""
-    bodies = {"pod.json": fixtures.pod_json(), "pod.pb": fixtures.pod_protobuf(),
-              "stream.grpc": batch() * (asked.pods // BATCH_PODS)}
-    for name, content in bodies.items():
-        with open(os.path.join(asked.work, name), "wb") as file:
-            file.write(content)
-    one, other, stream = (os.path.join(asked.work, name) for name in bodies)
-    figures = {
-        "one by one, JSON": measure.load(
-            server, measure.PODS, asked.pods, ["Content-Type: application/json"], one),
-        "one by one, protobuf": measure.load(
-            server, measure.PODS, asked.pods,
-            [f"Content-Type: {fixtures.PROTOBUF}", f"Accept: {fixtures.PROTOBUF}"], other),
-    }
-    before = pods(server)
-    cost = measure.load(server, SUBMIT, 1, GRPC, stream, connections=1, streams=1)
-    created = pods(server) - before
-    if created != asked.pods // BATCH_PODS * BATCH_PODS:
-        raise SystemExit(f"Submit has created {created} pods")
-    figures[f"one stream, batches of {BATCH_PODS}"] = {
-        "server_cpu_us": cost["server_cpu_us"] / created, "requests_s": cost["requests_s"] * created}
-    return figures
-
-
-def pods(server, path=measure.PODS):
-    """How many there are."""
-    found = server.expect("GET", path + "?limit=1")
-    return len(found["items"]) + found["metadata"].get("remainingItemCount", 0)
-
-
-def batch(namespace="default"):
-    """A message of Submit: `martlet.bulk.v1.Batch` with creates, and gRPC's head."""
-    create = fixtures.field(2, fixtures.field(10, fixtures.field(1, fixtures.pod_protobuf(namespace))))
-    defaults = fixtures.field(3, fixtures.strings({1: "v1", 2: "pods", 3: namespace}))
-    message = create * BATCH_PODS + defaults
-    return struct.pack(">BI", 0, len(message)) + message
+        print(json.dumps(figures))
+    else:
+        show(figures)
 
 
 if __name__ == "__main__":

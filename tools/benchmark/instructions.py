@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-import bulk
+import bulk_stream
 import fixtures
 import measure
 from api import prepare
@@ -72,7 +72,7 @@ def loads(server: Server, work: Path) -> dict[str, Load]:
     deployment = fixtures.deployment({"generateName": "load-"})
     pods, deployments = filled(measure.PODS, fixtures.POD), filled(DEPLOYMENTS, deployment)
     protobuf = f"Accept: {fixtures.PROTOBUF}"
-    batches = bulk.batch() * (COUNT // bulk.BATCH_PODS)
+    batches = bulk_stream.batch() * (COUNT // bulk_stream.BATCH_PODS)
     return {
         "get a pod, JSON": lambda _: send(pods[0], None),
         "get a pod, protobuf": lambda _: send(pods[0], None, protobuf),
@@ -81,7 +81,7 @@ def loads(server: Server, work: Path) -> dict[str, Load]:
         "create a ConfigMap": lambda _: create(measure.CONFIG_MAPS, fixtures.CONFIG_MAP),
         "create a pod": lambda _: create(measure.PODS, fixtures.POD),
         "create a Deployment": lambda _: create(DEPLOYMENTS, deployment),
-        "pod in a bulk stream": lambda _: send(bulk.SUBMIT, batches, *bulk.GRPC, count=1),
+        "pod in a bulk stream": lambda _: send(bulk_stream.SUBMIT, batches, *bulk_stream.GRPC, count=1),
         "patch a pod's status": lambda number: patch(
             [path + "/status" for path in pods], "application/strategic-merge-patch+json", fixtures.pod_status(number)),
         "apply a Deployment": lambda number: patch(

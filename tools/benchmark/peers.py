@@ -7,7 +7,7 @@ import os
 import statistics
 import sys
 
-import bulk
+import bulk_stream
 import fixtures
 import measure
 import yardstick
@@ -54,10 +54,10 @@ class Loads:
             return self.create(MORE_PODS, MORE_POD)
         body = os.path.join(self.work, "stream.grpc")
         with open(body, "wb") as file:
-            file.write(bulk.batch("more") * (WRITES // bulk.BATCH_PODS))
-        before = bulk.pods(self.server, MORE_PODS)
-        cost = measure.load(self.server, bulk.SUBMIT, 1, bulk.GRPC, body, connections=1, streams=1)
-        if (created := bulk.pods(self.server, MORE_PODS) - before) != WRITES:
+            file.write(bulk_stream.batch("more") * (WRITES // bulk_stream.BATCH_PODS))
+        before = bulk_stream.pods(self.server, MORE_PODS)
+        cost = measure.load(self.server, bulk_stream.SUBMIT, 1, bulk_stream.GRPC, body, connections=1, streams=1)
+        if (created := bulk_stream.pods(self.server, MORE_PODS) - before) != WRITES:
             raise SystemExit(f"Submit has created {created} of {WRITES} pods")
         return cost["server_cpu_us"] / WRITES, WRITES
 

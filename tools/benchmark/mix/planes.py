@@ -19,14 +19,14 @@ def together(start: Callable[[int], Any], count: int, stack: contextlib.ExitStac
         return list(pool.map(lambda number: stack.enter_context(start(number)), range(count)))
 
 
-def start(is_martlet: bool, asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack) -> tuple[
-        list[Server], list[Process]]:
+def start(is_martlet: bool, asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack,
+          has_production_settings: bool = True) -> tuple[list[Server], list[Process]]:
     """Returns the API servers, and all processes."""
     directories = [work / f"m{number}" for number in range(asked.members)]
     for directory in directories:
         directory.mkdir(parents=True)
     peers = {directory.name: f"127.0.0.1:{free_port()}" for directory in directories}
-    shared = server_flags(work)
+    shared = server_flags(work) if has_production_settings else []
     etcds: list[Etcd] = []
     if asked.on_etcd or not is_martlet:
         etcds = together(lambda number: Etcd(asked.etcd, None, str(directories[number] / "etcd"), f"m{number}", peers),
