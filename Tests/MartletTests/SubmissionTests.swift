@@ -45,6 +45,47 @@ struct SubmissionTests {
         let text = example.writes.map {
             "{apiVersion: \($0.apiVersion), kind: \($0.kind), metadata: {namespace: \($0.namespace), name: n\($0.name)}}"
         }.joined(separator: "\n---\n")
+        let rounds = try await rounds(of: text)
+        let (kind, prerequisite, pod) = (example.writes[2].kind, rounds[3], rounds[4])
+        if example.rounds[3] < example.rounds[4] || kind == "ConfigMap" {
+            #expect(prerequisite < pod)
+        } else {
+            #expect(prerequisite == pod)
+        }
+    }
+
+    private static func webhook(service: String = "running", for resource: String, metadata: String = "") -> String {
+        """
+        {apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: w, \(metadata)},
+         webhooks: [{clientConfig: {service: {namespace: default, name: \(service)}}, rules: [{resources: [\(resource)]}]}]}
+        """
+    }
+
+    private static let quota = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}}"
+
+    /// The rule is listed before a Secret, a Service and a Job.
+    @Test(
+        "lets nothing overtake a rule, unless it is exported or its server is new",
+        arguments: [
+            (webhook(for: "jobs"), true), (webhook(service: "new", for: "pods"), true), (quota, true),
+            (webhook(service: "new", for: "jobs"), false), (webhook(for: "jobs", metadata: "uid: u"), false),
+        ])
+    func rules(rule: String, isFirst: Bool) async throws {
+        let others = [("v1", "Secret"), ("v1", "Service"), ("batch/v1", "Job")].map {
+            "{apiVersion: \($0), kind: \($1), metadata: {name: new}}"
+        }
+        let rounds = try await rounds(of: ([rule] + others).joined(separator: "\n---\n"))
+        #expect(rounds.dropFirst().allSatisfy { isFirst ? $0 > rounds[0] : $0 < rounds[0] })
+    }
+
+    @Test("lets no rule overtake an object", arguments: [webhook(for: "jobs"), quota])
+    func lateRules(rule: String) async throws {
+        let job = "{apiVersion: batch/v1, kind: Job, metadata: {generateName: j}}"
+        #expect(try await rounds(of: [job, rule, job].joined(separator: "\n---\n")) == [1, 2, 3])
+    }
+
+    /// Returns the number of the request in which each object is sent.
+    private func rounds(of text: String) async throws -> [Int] {
         let manifests = try ManifestReader.read(Array(text.utf8), file: "a.yaml").map { try $0.get() }
         let settings = WriteSettings(
             namespace: "default", applies: false, isAtomic: false, isDryRun: false, fieldValidation: .strict)
@@ -55,14 +96,6 @@ struct SubmissionTests {
             for write in writes { rounds[write.id] = round }
             receive(writes.map { WriteOutcome(id: $0.id, code: 201) })
         }
-        let (kind, prerequisite, pod) = (example.writes[2].kind, rounds[3], rounds[4])
-        if kind.hasSuffix("WebhookConfiguration") {
-            // Its server may be among the objects.
-            #expect(pod < prerequisite)
-        } else if example.rounds[3] < example.rounds[4] || kind == "ConfigMap" {
-            #expect(prerequisite < pod)
-        } else {
-            #expect(prerequisite == pod)
-        }
+        return rounds
     }
 }

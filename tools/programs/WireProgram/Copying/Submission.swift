@@ -82,7 +82,7 @@ struct Submission {
     mutating func send(by write: Writer) async throws {
         guard !settings.isAtomic || !hasRejections else { return }
         let unsent: [Int] = manifests.indices.filter { results[$0] == .unsent }
-        let stages: [[Int]] = stages(of: unsent)
+        let stages = CreationOrder.stages(of: unsent, in: manifests, settings)
         let progress = ProgressBar(total: unsent.count, unit: "objects")
         defer { progress.clear() }
         do {
@@ -96,20 +96,6 @@ struct Submission {
             if unknown > 0 { text += "; \(unknown) objects without a result may have been written" }
             throw CommandError(.unavailable, text)
         }
-    }
-
-    /// In an atomic batch, a quota limits what follows it. So it goes as early as it can without overtaking an object.
-    private func stages(of indices: [Int]) -> [[Int]] {
-        var stages: [CreationOrder: [Int]] = [:]
-        var latest: CreationOrder = .volumes
-        for index in indices {
-            let identity: ObjectIdentity = manifests[index].identity
-            let isLimit: Bool = settings.isAtomic && identity.qualifiedKind == "ResourceQuota"
-            let order: CreationOrder = isLimit ? latest : CreationOrder(of: identity)
-            if order <= .others { latest = max(latest, order) }
-            stages[order, default: []].append(index)
-        }
-        return stages.sorted { $0.key < $1.key }.map(\.value)
     }
 
     /// Divides objects so that none is sent together with a quota, a policy or another rule that concerns it.
