@@ -45,14 +45,15 @@ private struct ReconcileScript {
         results.changeDelay = line.int("changed").map { .milliseconds($0) }
         results.exceeded = line.says("over-budget") ? .steps : nil
         results.expiry = line.int("asks").map { .milliseconds($0) }
-        results.waitingCount = line.int("waiting") ?? 1
-        results.shortage = line.says("quota") ? QuotaShortage(amounts: [:]) : nil
+        results.quotaDelay = line.says("quota") ? .seconds(20) : nil
         results.hasOtherFailure = line.says("fails")
         let error: APIError? =
             line.says("quota") ? .failure("full").triggered(by: .quota) : line.says("fails") ? .failure("down") : nil
+        let others = Duration.milliseconds(line.int("others") ?? 0)
         let progress: Int = line.says("progresses") ? count : 0
         let result: Result<Duration?, APIError> = error.map { .failure($0) } ?? .success(results.expiry)
-        let next: NextReconcile = history.next(after: results, result, now: now) { progress }
+        let next: NextReconcile = history.next(
+            after: results, result, now: now, extendSharedPause: { [now] in now + others + $0 }, progress: { progress })
         return describe(next, results)
     }
 

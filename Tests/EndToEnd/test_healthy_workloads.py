@@ -1,4 +1,4 @@
-"""Healthy workloads that look like loops, or that share a full quota with waiting Jobs."""
+"""Healthy workloads that look like loops, or that wait for a quota."""
 
 import time
 
@@ -84,131 +84,37 @@ def template(app, simulated=None, **spec):
     }
 
 
-WITHOUT_GRACE = template("web", terminationGracePeriodSeconds=0)
-
-
-def fill_quota(space, count):
-    """Leaves a Job two pods beside `count` of the workload `web`. The Job wants more."""
-    eventually(lambda: len(space.ready("web")) == count)
-    space.quota({"pods": str(count + 2)})
-    space.create(
-        "jobs",
-        "batch",
-        BATCH,
-        parallelism=20,
-        completions=20,
-        template=template("batch", {"run-duration": "1h"}, restartPolicy="Never"),
-    )
-    eventually(lambda: len(space.ready("batch")) == 2 and space.events("FailedCreate"))
-    eventually(lambda: space.get("jobs/batch", BATCH)["status"]["ready"] == 2)
-
-
-@pytest.mark.parametrize(
-    ("resource", "count", "spec"),
-    [
-        ("deployments", 8, {"replicas": 8, "strategy": {"type": "Recreate"}}),
-        ("deployments", 8, {"replicas": 8}),
-        ("deployments", 3, {"replicas": 3, "strategy": {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}}),
-        ("statefulsets", 3, {"replicas": 3}),
-        ("daemonsets", 3, {}),
-        ("deployments", 3, {"replicas": 3, "strategy": {"type": "Recreate"}, "pod": WITHOUT_GRACE}),
-        ("statefulsets", 3, {"replicas": 3, "pod": WITHOUT_GRACE}),
-    ],
-    ids=["recreate", "surge", "no-surge", "stateful", "daemon", "recreate-at-once", "stateful-at-once"],
-)
-def test_a_rollout_keeps_its_room_beside_a_waiting_job(space, resource, count, spec):
-    space.workload(resource, "web", **spec)
-    fill_quota(space, count)
-    space.create("limitranges", "new", limits=[{"type": "Container", "defaultRequest": {"cpu": "1m"}}])
-    space.change(
-        f"{resource}/web", lambda it: it["spec"]["template"]["spec"]["containers"][0].update(image="web:2"), APPS
-    )
-    eventually(
-        lambda: (
-            len(space.pods("batch")) > 2
-            or sum(pod["spec"]["containers"][0]["image"] == "web:2" for pod in space.ready("web")) == count
-        )
-    )
-    assert len(space.pods("batch")) == 2
-
-
-def test_an_evicted_pod_is_replaced_and_unneeded_room_goes_to_those_that_wait(space):
-    space.workload("deployments", "web", replicas=4)
-    fill_quota(space, 4)
-    name = space.ready("web")[0]["metadata"]["name"]
-    space.call(
-        "POST", f"pods/{name}/eviction", {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
-    )
-    eventually(
-        lambda: len(space.pods("batch")) > 2 or sum(pod["metadata"]["name"] != name for pod in space.ready("web")) == 4
-    )
-    assert len(space.pods("batch")) == 2
-    space.workload("replicasets", "next", replicas=2)
-    eventually(lambda: space.get("replicasets/next", APPS)["status"]["conditions"])
-    space.change("deployments/web", lambda it: it["spec"].update(replicas=2), APPS)
-    eventually(lambda: len(space.ready("next")) == 2)
-
-
-def test_a_workload_that_comes_back_finds_its_room(space):
-    space.workload("deployments", "web", replicas=3)
-    fill_quota(space, 3)
-    # Room is kept from the Job for as long as it has waited.
-    time.sleep(20)
-    space.call("DELETE", "deployments/web", {"propagationPolicy": "Foreground"}, APPS)
-    eventually(lambda: not space.get("deployments", APPS)["items"])
-    space.workload("deployments", "web", replicas=3)
-    eventually(lambda: len(space.pods("batch")) > 2 or len(space.ready("web")) == 3)
-    assert len(space.pods("batch")) == 2
-
-
-def test_a_bare_pod_that_comes_back_finds_its_room(space):
-    pod = {**WITHOUT_GRACE, "metadata": {"name": "web", "labels": {"app": "web"}}}
-    space.call("POST", "pods", pod)
-    fill_quota(space, 1)
-    time.sleep(10)
-    space.call("DELETE", "pods/web")
-    time.sleep(1)
-    space.call("POST", "pods", pod)
-    assert len(space.pods("batch")) == 2
-
-
-def test_pods_that_their_node_does_not_end_keep_their_room(space):
-    pod = template("web", terminationGracePeriodSeconds=1, nodeName="absent")
-    space.workload("statefulsets", "web", pod, replicas=2, podManagementPolicy="Parallel")
-    eventually(lambda: len(space.pods("web")) == 2)
-    space.quota({"pods": "2"})
-    space.create("jobs", "batch", BATCH, template=template("batch", {"run-duration": "1h"}, restartPolicy="Never"))
-    eventually(lambda: space.events("FailedCreate"))
-    space.call("DELETE", "pods")
-    eventually(lambda: space.pods("batch") or space.get("resourcequotas/team")["status"]["used"]["pods"] == "0")
-    time.sleep(2)
-    assert not space.pods("batch")
-
-
-def test_a_job_keeps_its_only_pod_from_task_to_task(space):
+def test_a_failing_job_keeps_no_room_from_a_healthy_one(space):
     space.quota({"pods": "1"})
-    pod = template("web", restartPolicy="Never", schedulerName="none")
-    space.create("jobs", "steps", BATCH, completions=5, template=pod)
-    eventually(lambda: space.pods("web"))
-    space.create("jobs", "batch", BATCH, template=template("batch", {"run-duration": "1h"}, restartPolicy="Never"))
-    space.workload("replicasets", "growing", template("growing"))
-    eventually(lambda: len({event["involvedObject"]["name"] for event in space.events("FailedCreate")}) == 2)
-    for _ in range(5):
-        [task] = eventually(lambda: space.get("pods?fieldSelector=status.phase%3DPending")["items"])
-        assert not space.pods("batch") + space.pods("growing")
-        space.change(f"pods/{task['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
-    eventually(lambda: space.pods("growing"))
+    failing = template("failing", {"run-duration": "1s", "exit-code": "1"}, restartPolicy="Never")
+    space.create("jobs", "failing", BATCH, backoffLimit=100, template=failing)
+    eventually(lambda: space.pods("failing"))
+    space.create("jobs", "healthy", BATCH, template=template("healthy", {"run-duration": "1s"}, restartPolicy="Never"))
+    eventually(lambda: space.get("jobs/healthy", BATCH)["status"]["succeeded"])
+    # The pauses after its first three failures add up to 70 seconds.
+    assert len(space.pods("failing")) <= 3
+    space.call("DELETE", "jobs/failing", {"propagationPolicy": "Background"}, BATCH)
 
 
-def test_a_job_that_is_resumed_finds_its_room(space):
-    space.create("jobs", "web", BATCH, template=template("web", {"run-duration": "1h"}, restartPolicy="Never"))
-    fill_quota(space, 1)
-    time.sleep(15)
-    space.change("jobs/web", lambda it: it["spec"].update(suspend=True), BATCH)
-    eventually(lambda: not space.pods("web"))
-    space.change("jobs/web", lambda it: it["spec"].update(suspend=False), BATCH)
-    eventually(lambda: len(space.pods("batch")) > 2 or space.ready("web"))
-    assert len(space.pods("batch")) == 2
+def test_a_job_leaves_its_room_free_between_tasks_while_others_wait(space):
+    space.quota({"requests.cpu": "1"})
+    large, task = template("large"), template("task", restartPolicy="Never", schedulerName="none")
+    large["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "2"}}
+    task["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "1"}}
+    space.workload("replicasets", "large", large)
+    eventually(lambda: space.get("replicasets/large", APPS)["status"]["conditions"])
+    space.create("jobs", "steps", BATCH, completions=3, template=task)
+    pending = "pods?fieldSelector=status.phase%3DPending"
+    pauses = []
+    for _ in range(2):
+        [pod] = eventually(lambda: space.get(pending)["items"])
+        # Until the Job has handled the creation of that pod.
+        time.sleep(2)
+        began = time.monotonic()
+        space.change(f"pods/{pod['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
+        eventually(lambda: space.get(pending)["items"])
+        pauses.append(time.monotonic() - began)
+    assert max(pauses) >= 1
 
 
 def test_a_rollback_to_no_number_is_removed(space):
@@ -217,44 +123,6 @@ def test_a_rollback_to_no_number_is_removed(space):
     space.change("deployments/web", lambda it: it["metadata"].setdefault("annotations", {}).update({key: "x"}), APPS)
     eventually(lambda: space.events("DeploymentRollbackRevisionNotFound"))
     assert key not in space.get("deployments/web", APPS)["metadata"]["annotations"]
-
-
-def test_a_job_without_completions_replaces_its_pod(space):
-    pod = template("web", {"run-duration": "1h"}, restartPolicy="Never")
-    space.create("jobs", "queue", BATCH, parallelism=3, template=pod)
-    fill_quota(space, 3)
-    name = space.ready("web")[0]["metadata"]["name"]
-    space.call("DELETE", f"pods/{name}")
-    eventually(
-        lambda: len(space.pods("batch")) > 2 or sum(pod["metadata"]["name"] != name for pod in space.ready("web")) == 3
-    )
-    assert len(space.pods("batch")) == 2
-
-
-def test_an_older_job_with_short_tasks_leaves_room_for_others(space):
-    space.quota({"pods": "4"})
-    pod = template("batch", {"run-duration": "2s"}, restartPolicy="Never")
-    space.create("jobs", "batch", BATCH, parallelism=20, completions=10000, template=pod)
-    eventually(lambda: space.events("FailedCreate"))
-    space.create("jobs", "backup", BATCH, template=template("backup", {"run-duration": "1s"}, restartPolicy="Never"))
-    eventually(lambda: space.get("jobs/backup", BATCH)["status"]["succeeded"])
-    space.workload("deployments", "web", replicas=3)
-    eventually(lambda: len(space.ready("web")) == 3)
-    space.call("DELETE", "jobs/batch", {"propagationPolicy": "Background"}, BATCH)
-
-
-def test_a_changed_limit_range_wakes_all_that_wait(space):
-    """Among so many, the ReplicaSet would try again by itself only after four minutes."""
-    space.quota({"requests.cpu": "1"})
-    space.create("limitranges", "defaults", limits=[{"type": "Container", "defaultRequest": {"cpu": "2"}}])
-    large = template("large", restartPolicy="Never")
-    large["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "2"}}
-    for number in range(25):
-        space.create("jobs", f"large-{number}", BATCH, template=large)
-    space.workload("replicasets", "web")
-    eventually(lambda: space.get("replicasets/web", APPS)["status"]["conditions"])
-    space.change("limitranges/defaults", lambda it: it["spec"]["limits"][0].update(defaultRequest={"cpu": "100m"}))
-    eventually(lambda: space.ready("web"))
 
 
 def test_a_changed_limit_range_applies_while_pods_keep_ending(space):

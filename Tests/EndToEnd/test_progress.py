@@ -25,28 +25,6 @@ def martlet(plane, *words):
     return subprocess.run([BIN / "martlet", *words, "--kubeconfig", plane.kubeconfig], capture_output=True, text=True)
 
 
-def test_jobs_behind_a_quota_start_in_order(plane):
-    space, jobs = populated(plane, "line"), "/apis/batch/v1/namespaces/line/jobs"
-    post(plane, f"{space}/resourcequotas", {"metadata": {"name": "team"}, "spec": {"hard": {"pods": "1"}}})
-    eventually(lambda: plane.get(f"{space}/resourcequotas/team")["status"]["used"])
-    spec = {**SPEC, "restartPolicy": "Never", "schedulerName": "none"}
-    post(plane, f"{space}/pods", {"metadata": {"name": "earlier"}, "spec": spec})
-    names = ["e", "c", "a", "d", "b"]
-    for name in names:
-        post(plane, jobs, {"metadata": {"name": name}, "spec": {"template": {"spec": spec}}})
-        # A Job that reports its status has been refused, and is not woken by that write any more.
-        eventually(lambda name=name: plane.get(f"{jobs}/{name}")["status"]["startTime"])
-    eventually(lambda: 'workqueue_depth{name="job-controller"} 0' in plane.curl("/metrics")[1])
-    order = []
-    for _ in range(len(names) + 1):
-        pod, = eventually(lambda: plane.get(f"{space}/pods?fieldSelector=status.phase%3DPending")["items"])
-        order.append(pod["metadata"].get("labels", {}).get("job-name"))
-        path = f"{space}/pods/{pod['metadata']['name']}/status"
-        ended = {"metadata": {**pod["metadata"], "resourceVersion": ""}, "status": {"phase": "Succeeded"}}
-        assert request(plane, "PUT", path, {**pod, **ended})[0] == 200
-    assert order == [None, *names]
-
-
 def test_a_loop_slows_down_is_reported_and_ends_with_its_cause(plane):
     space = populated(plane, "loop")
     post(plane, "/api/v1/nodes", {"metadata": {"name": "closed"},

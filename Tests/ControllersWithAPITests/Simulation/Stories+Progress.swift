@@ -10,7 +10,8 @@ import Wire
 
 extension Story {
     static let obstacles = [
-        refusedDeletions, outage, fullQuota, failingJob, ignoredWrites, emptiedSlices, sharedDisk, mixedDisk,
+        refusedDeletions, outage, fullQuota, raisedQuota, failingJob, ignoredWrites, emptiedSlices, sharedDisk,
+        mixedDisk,
     ]
 
     /// There are more StatefulSets than workers.
@@ -53,7 +54,18 @@ extension Story {
             .act { try await $0.create(object("batch/v1", "Job", "j", "spec: {\(jobSpec(labels: "ends: soon"))}")) },
             .pause(seconds: 400),
             Step { try await $0.patch(CoreV1.Pod.self, "first", #"{"metadata":{"labels":{"ends":"now"}}}"#) },
-            .soon { try await $0.all(CoreV1.Pod.self).count == 2 },
+            Step(seconds: 0...75) { try await $0.all(CoreV1.Pod.self).count == 2 },
+        ])
+
+    /// By itself, the ReplicaSet would try again after more than three minutes.
+    private static let raisedQuota = Story(
+        namespace: "raised-quota", objects: [object("v1", "ResourceQuota", "q", "spec: {hard: {pods: 0}}")],
+        steps: [
+            Step { try await $0.all(CoreV1.ResourceQuota.self).first?.status.used["pods"]?.units == 0 },
+            .act { try await $0.create(workload("ReplicaSet", "replicas: 1")) },
+            .pause(seconds: 400),
+            Step { try await $0.patch(CoreV1.ResourceQuota.self, "q", #"{"spec":{"hard":{"pods":1}}}"#) },
+            .soon { try await $0.all(CoreV1.Pod.self).count == 1 },
         ])
 
     /// The Job fails because of a pod that it has long counted by the time that it may delete the other.

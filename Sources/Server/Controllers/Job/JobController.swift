@@ -27,7 +27,7 @@ public struct JobController: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context, workersMin: Self.workersMin)
+        loop = ControllerLoop(context, workersMin: Self.workersMin, quotaPace: .job)
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         pods.objects.addIndex(.unsettledPodsOfJob)

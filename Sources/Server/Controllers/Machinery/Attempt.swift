@@ -22,10 +22,9 @@ final class Attempt: Sendable {
         var updates: [(sent: Message, address: ResourceAddress, version: String)] = []
         /// An object that an accepted write has left as it was. No watch tells when that would be different.
         var unchanged: Message?
-        /// What the first write that a quota has refused needs.
-        var shortage: QuotaShortage?
-        /// How many keys wait for the quotas of its namespace.
-        var waitingCount: Int = 0
+        var isRejectedByQuota: Bool = false
+        /// The pause that follows the rejection.
+        var quotaDelay: Duration?
         /// Whether a write has failed for another reason.
         var hasOtherFailure: Bool = false
         /// What the work polls for.
@@ -38,9 +37,6 @@ final class Attempt: Sendable {
     }
 
     @TaskLocal static var current: Attempt?
-    private static let reserved: APIError = APIError(
-        code: 403, reason: .forbidden, message: "exceeded quota: its free room is reserved for other workloads"
-    ).triggered(by: .quota)
 
     private let key: ObjectKey
     private let workers: Workers<ObjectKey>
@@ -65,16 +61,6 @@ final class Attempt: Sendable {
         return !state.withLock { $0.allowance.take(object, bytes: bytes) }
     }
 
-    /// Throws a quota's refusal if a pod would take room that is reserved for others. A dry run shows whether it needs less by now.
-    func takeRoom(for object: Message, dryRun: () async throws(APIError) -> Message) async throws(APIError) {
-        guard object.type === CoreV1.Pod.messageType, let quota = results.allowance.quota else { return }
-        if state.withLock({ $0.allowance.quota?.room.take(quota.need) }) == true { return }
-        let used: QuotaReservations.Usage = quota.usage(try await dryRun())
-        let need = QuotaShortage(amounts: used.filter { quota.need.amounts[$0.key] != nil && $0.value.sign > 0 })
-        note { $0.allowance.quota?.need = need }
-        if state.withLock({ $0.allowance.quota?.room.take(need) }) == false { throw Self.reserved }
-    }
-
     /// Records creations that the informers show.
     func note(created: [(sent: Message, stored: Message)]) {
         guard let (sent, stored) = created.last else { return }
@@ -88,13 +74,11 @@ final class Attempt: Sendable {
 
     func note(_ failure: APIError, of write: Write) {
         state.withLock { results in
-            let withheld: QuotaShortage? = failure.trigger == .quota ? results.allowance.quota?.need : nil
-            let shortage: QuotaShortage? = QuotaShortage(failure) ?? withheld
             if case .create(let object, _) = write, failure.isAlreadyExists {
                 results.taken.append(ObjectKey(of: object))
             }
-            results.shortage = results.shortage ?? shortage
-            results.hasOtherFailure = results.hasOtherFailure || shortage == nil || shortage != results.shortage
+            results.isRejectedByQuota = results.isRejectedByQuota || failure.trigger == .quota
+            results.hasOtherFailure = results.hasOtherFailure || failure.trigger != .quota
         }
     }
 }

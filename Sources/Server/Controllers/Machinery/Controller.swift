@@ -43,7 +43,7 @@ public struct ControllerContext: Sendable {
     /// Shared by all controllers.
     let timers: Timers
     /// Shared by all controllers.
-    let quotaQueues: QuotaWaitQueues
+    let quotaBackoffs: QuotaBackoffs
 }
 
 /// Settings for operators. The defaults are those of kube-controller-manager.

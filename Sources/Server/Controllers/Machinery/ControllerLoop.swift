@@ -8,7 +8,7 @@ import Wire
 /// The control loop of one kind of object. Watches enqueue keys, workers process them, and failures are retried with
 /// backoff. A key is also enqueued when something changes that its last reconcile has read from an informer.
 ///
-/// A key that a quota has refused waits in the ``QuotaWaitQueues``, and its ``ReconcileHistory`` decides all delays.
+/// A key's ``ReconcileHistory`` decides its delays.
 final class ControllerLoop: Sendable {
     private struct Feed {
         let informer: Informer
@@ -39,7 +39,8 @@ final class ControllerLoop: Sendable {
     private let time: any TimeSource
     private let timers: Timers
     private let limiter: NoProgressLimiter
-    private let quotaQueues: QuotaWaitQueues
+    private let quotaBackoffs: QuotaBackoffs
+    private let quotaPace: QuotaBackoffs.Pace
     private let setup: Mutex<Setup>
     /// Has the keys that are being reconciled, and those that depend on other objects than their own.
     private let reads: Mutex<[ObjectKey: Reads]> = Mutex([:])
@@ -52,7 +53,7 @@ final class ControllerLoop: Sendable {
     ///     in their size. Some large objects would otherwise block the eviction or deletion of all.
     init(
         _ context: ControllerContext, queue: String? = nil, workersMin: Int = 1, workers count: Int? = nil,
-        hasBudget: Bool = true
+        hasBudget: Bool = true, quotaPace: QuotaBackoffs.Pace = QuotaBackoffs.Pace()
     ) {
         makeBudget = hasBudget ? context.settings.makeBudget : nil
         workers = Workers(time: context.time)
@@ -65,7 +66,8 @@ final class ControllerLoop: Sendable {
         let polls: TimerTable = timers.table("\(queue ?? context.name).polls")
         setup = Mutex(Setup(tables: [polls]))
         limiter = NoProgressLimiter(informers, polls: polls)
-        quotaQueues = context.quotaQueues
+        quotaBackoffs = context.quotaBackoffs
+        self.quotaPace = quotaPace
         context.settings.workQueues.show(queue ?? context.name) { [weak self] in
             guard let self else { return nil }
             var statistics: WorkQueueStatistics = workers.statistics
@@ -171,7 +173,10 @@ final class ControllerLoop: Sendable {
     ) async {
         let setup = self.setup.withLock { $0 }
         let feeds = setup.feeds
-        let wake: @Sendable (ObjectKey, ObjectChange, Duration) -> Void = { [workers] key, change, delay in
+        let wake: @Sendable (ObjectKey, ObjectChange, Duration) -> Void = {
+            [workers, quotaBackoffs, batchPeriod = quotaPace.batchPeriod] key, change, least in
+            let isBatched = batchPeriod > least && change.key != key && quotaBackoffs.hasAny(in: key.namespace)
+            let delay = isBatched ? batchPeriod : least
             if setup.echoes?.holds(key, wokenBy: change, after: delay) != true { workers.add(key, after: delay) }
         }
         let rules = Reads.Rules(own: setup.own, ignored: setup.ignored, alike: setup.alike) { key, change, count in
@@ -211,21 +216,22 @@ final class ControllerLoop: Sendable {
         let start: Duration = timers.clock.now
         var history: ReconcileHistory = limiter.history(of: key)
         if let pause = history.pause(now: start) { return .requeue(after: pause) }
-        let owner: QuotaWaitQueues.Owner = QuotaWaitQueues.Owner(key: key, workers: workers)
-        var initial: Attempt.Results = Attempt.Results(start: start, allowance: history.allowance(now: start))
-        initial.allowance.quota = quotaQueues.limit(for: owner)
+        let initial = Attempt.Results(start: start, allowance: history.allowance(now: start))
         setup.echoes?.begin(key)
         var (result, results) = await reconcile(key, rules, Attempt(key, in: workers, initial), work)
         results.changeDelay = setup.echoes?.end(
             key, written: results.updates.filter { isStoredAsSent($0.sent) }.map(\.version))
         if let sample = history.creations.sample { results.fate = limiter.fate(of: sample, taken: results.taken) }
-        if let shortage = results.shortage {
-            results.waitingCount = quotaQueues.refuse(owner, shortage, object: object(key), after: results)
-        } else {
-            quotaQueues.leave(owner)
-        }
         let now: Duration = timers.clock.now
+        let owner = QuotaBackoffs.Owner(key: key, workers: workers)
+        if results.isRejectedByQuota {
+            results.quotaDelay = quotaBackoffs.delay(of: owner, quotaPace, now: time.uptime)
+        } else if case .success = result {
+            quotaBackoffs.forget(owner)
+        }
         let next: NextReconcile = history.next(after: results, result, now: now) {
+            limiter.extendSharedPause(by: $0, from: start)
+        } progress: {
             let metadata: MetaV1.ObjectMeta? = object(key)?.objectMeta
             return [metadata?.uid.hashValue, metadata?.generation, setup.progress?(key)].hashValue
         }

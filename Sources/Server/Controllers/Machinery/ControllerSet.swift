@@ -14,7 +14,7 @@ public final class ControllerSet: Sendable {
     private let watcher: any APIClient
     private let kinds: ServedKinds
     private let timers: Timers
-    private let quotaQueues: QuotaWaitQueues
+    private let quotaBackoffs: QuotaBackoffs
     private let time: any TimeSource
     private let logger: Logger
     private let failures: FailureLog
@@ -35,8 +35,8 @@ public final class ControllerSet: Sendable {
         informers = InformerSet(client: watcher, time: time, logger: logger)
         kinds = ServedKinds(client: watcher, time: time, logger: logger)
         timers = Timers(settings.succession, time: time, logger: logger, failures: failures)
-        quotaQueues = QuotaWaitQueues(informers.scoped(), time: time)
-        settings.workQueues.show("quota-lines") { [weak quotaQueues] in quotaQueues?.statistics }
+        quotaBackoffs = QuotaBackoffs(informers.scoped(), time: time)
+        settings.workQueues.show("quota-lines") { [weak quotaBackoffs] in quotaBackoffs?.statistics }
     }
 
     /// Runs the controllers with these names until the task is cancelled.
@@ -47,7 +47,7 @@ public final class ControllerSet: Sendable {
             group.addTask { [informers] in await informers.run() }
             group.addTask { [kinds] in await kinds.run() }
             group.addTask { [timers] in await timers.run() }
-            group.addTask { [quotaQueues] in await quotaQueues.run() }
+            group.addTask { [quotaBackoffs] in await quotaBackoffs.run() }
             for type in Self.all where (names ?? settings.controllers).contains(type.name) {
                 group.addTask { await CrashGuard.run(component: type.name) { await self.run(type) } }
             }
@@ -65,7 +65,7 @@ public final class ControllerSet: Sendable {
         let context = ControllerContext(
             client: client, name: type.name, informers: informers.scoped(), kinds: kinds, events: events,
             loopEvents: loopEvents, failures: failures, time: time,
-            logger: logger, settings: settings, timers: timers, quotaQueues: quotaQueues)
+            logger: logger, settings: settings, timers: timers, quotaBackoffs: quotaBackoffs)
         await withDiscardingTaskGroup { group in
             group.addTask { await events.run() }
             group.addTask { await loopEvents.run() }

@@ -5,8 +5,6 @@ import Wire
 ///
 /// Other writes need no limit, because each changes an object that exists.
 struct CreationAllowance: Sendable {
-    typealias Quota = (need: QuotaShortage, room: QuotaRoom, usage: @Sendable (Message) -> QuotaReservations.Usage)
-
     static let countMax: Int = 2000
     /// For a key that loops. It is the burst of Kubernetes' controllers.
     static let loopCountMax: Int = 30
@@ -14,8 +12,6 @@ struct CreationAllowance: Sendable {
     var count: Int = CreationAllowance.countMax
     var bytes: Int = 16 << 20
     var pausedIdentities: Set<String> = []
-    /// What each pod needs, and the room that is not reserved for others; nil unless the key waits for a quota.
-    var quota: Quota?
     /// Whether a creation was left for the next reconcile.
     var hasPostponed: Bool = false
 

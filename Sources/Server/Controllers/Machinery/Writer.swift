@@ -180,9 +180,6 @@ extension Writer {
     ) async throws(APIError) -> Trace? {
         let address = ResourceAddress(object.type, namespace: object.objectMeta.namespace)
         do throws(APIError) {
-            try await Attempt.current?.takeRoom(for: object) { () async throws(APIError) in
-                try await client.create(object, at: address, WriteOptions(isDryRun: true))
-            }
             let created = try await client.create(object, at: address, Writer.options)
             announcement?.succeeded(created.objectMeta.name).map(events.record)
             return .created(sent: object, stored: created)

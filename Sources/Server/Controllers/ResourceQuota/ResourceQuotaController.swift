@@ -18,8 +18,6 @@ public struct ResourceQuotaController: Controller {
     static let confirmationDelay = Duration.seconds(1)
     /// With ``ControllerSettings/releasesQuotas``, a quota is counted again so often while one of its limits is reached.
     static let exhaustedPeriod: Duration = .seconds(5)
-    /// A pod that is overdue for longer has left its quotas before this reconcile.
-    private static let overdueMax: Duration = .seconds(10)
     /// Conflicts in a row after which a write of the status fails.
     private static let attemptsMax: Int = 100
     private static let pageSize: Int = 500
@@ -109,9 +107,6 @@ public struct ResourceQuotaController: Controller {
                         let rest = pod.timeInQuotas(at: context.time.now)
                     else { return nil }
                     if rest >= .zero { return rest + .seconds(1) }
-                    if rest > .zero - Self.overdueMax, !pod.hasEnded, pod.metadata.deletionGracePeriodSeconds != 0 {
-                        context.quotaQueues.reserve(overdue: pod.tree, delay: Self.period)
-                    }
                     for quota in quotas.keys(in: key.namespace) { loop.add(quota) }
                     return nil
                 }

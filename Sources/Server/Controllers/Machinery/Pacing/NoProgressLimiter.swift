@@ -8,6 +8,7 @@ final class NoProgressLimiter: Sendable {
     private let informers: InformerSet
     private let polls: TimerTable
     private let state: Mutex<(histories: [ObjectKey: ReconcileHistory], prunedAt: Duration)> = Mutex(([:], .zero))
+    private let sharedPauseEnd: Mutex<Duration> = Mutex(.zero)
 
     init(_ informers: InformerSet, polls: TimerTable) {
         self.informers = informers
@@ -26,7 +27,15 @@ final class NoProgressLimiter: Sendable {
             state.histories[key] = history.writtenAt == nil ? nil : history
             guard now - state.prunedAt >= ReconcileHistory.memory / 2 else { return }
             state.prunedAt = now
-            state.histories = state.histories.filter { now - ($0.value.writtenAt ?? now) < ReconcileHistory.memory }
+            state.histories = state.histories.filter { !$0.value.isOutdated(now: now) }
+        }
+    }
+
+    /// Adds the time of a looping key's writes to the pause that all looping keys share, and returns its end.
+    func extendSharedPause(by time: Duration, from start: Duration) -> Duration {
+        sharedPauseEnd.withLock { end in
+            end = max(end, start) + time
+            return end
         }
     }
 

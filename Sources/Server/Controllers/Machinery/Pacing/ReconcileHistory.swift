@@ -22,13 +22,13 @@ struct NextReconcile: Sendable {
 
 /// What is remembered of one key's recent reconciles. Decides its next one, and has no lock, clock or queue.
 ///
-/// A key that loops gets about the rate that Kubernetes gives a whole controller, so a wrong guess does no harm.
+/// The keys that loop share about the rate that Kubernetes gives a whole controller, so a wrong guess does no harm.
 struct ReconcileHistory: Sendable {
     /// A key that has written nothing for this time starts afresh.
     static let memory: Duration = .seconds(30)
     /// A key that has polled for the same thing for this time is slowed down.
     static let pollingMax: Duration = .seconds(60)
-    /// The pause of a key that has exceeded its budget, and the longest of one that waits for a quota.
+    /// The pause of a key that has exceeded its budget.
     private static let longPause: Duration = .seconds(300)
 
     /// What the key polls for, as a digest, and since when.
@@ -54,14 +54,21 @@ struct ReconcileHistory: Sendable {
         return CreationAllowance(pausedIdentities: pausedUntil > now ? pausedIdentities : [])
     }
 
-    /// - Parameter progress: Returns a number that changes with the key's spec or other real progress. It can be costly.
+    /// Whether the key has neither written nor been paused lately.
+    func isOutdated(now: Duration) -> Bool { writtenAt.map { now - max($0, pausedUntil) >= Self.memory } ?? false }
+
+    /// - Parameters:
+    ///   - extendSharedPause: Adds to the pause of all looping keys of the controller, and returns its end.
+    ///   - progress: Returns a number that changes with the key's spec or other real progress. It can be costly.
     mutating func next(
-        after results: Attempt.Results, _ result: Result<Duration?, APIError>, now: Duration, progress: () -> Int
+        after results: Attempt.Results, _ result: Result<Duration?, APIError>, now: Duration,
+        extendSharedPause: (Duration) -> Duration, progress: () -> Int
     ) -> NextReconcile {
-        if now - (writtenAt ?? now) >= Self.memory { creations = CreationLoopDetector() }
+        if isOutdated(now: now) { creations = CreationLoopDetector() }
         var next: NextReconcile = NextReconcile()
-        next.warning = limitLoops(results, now: now, progress: progress)
+        next.warning = limitLoops(results, now: now, extendSharedPause, progress: progress)
         next.request(results.changeDelay, .changed)
+        next.request(results.quotaDelay, .quota)
         if creations.since != nil { next.request(CreationLoopDetector.survivalMin, .review) }
         switch result {
         case _ where results.exceeded != nil: next.request(Self.longPause, .budget)
@@ -75,17 +82,16 @@ struct ReconcileHistory: Sendable {
         case .failure(let error):
             // The backoff of one failed write must not delay the others that become due.
             next.request(results.expiry.flatMap { $0 > .zero ? $0 : nil }, .requested)
-            next.backsOff = error.trigger != .quota || results.shortage == nil || results.hasOtherFailure
-            // Admission can lower a pod's needs unnoticed. Together, a namespace's keys try about every ten seconds.
-            let retry: Duration = min(Retry.pauseMax * max(1, results.waitingCount), Self.longPause)
-            if !next.backsOff { next.request(retry, .quota) }
+            next.backsOff = error.trigger != .quota || results.quotaDelay == nil || results.hasOtherFailure
         }
         if let pause = pause(now: now), let due = next.due, due.delay < pause { next.due = (pause, .rateLimit) }
         return next
     }
 
     /// Starts or extends a pause for the writes that belong to a loop. Returns the cause of a loop.
-    private mutating func limitLoops(_ results: Attempt.Results, now: Duration, progress: () -> Int) -> String? {
+    private mutating func limitLoops(
+        _ results: Attempt.Results, now: Duration, _ extendSharedPause: (Duration) -> Duration, progress: () -> Int
+    ) -> String? {
         var cause: String?
         if let sample = creations.sample, creations.review(results.fate, now: now, progress: progress) {
             cause = "each \(sample.type.kind) that it creates \(Self.text(of: results.fate))"
@@ -105,7 +111,8 @@ struct ReconcileHistory: Sendable {
             pausedUntil = results.start + Self.time(ofRound: 0)
             pausedIdentities = []
         }
-        pausedUntil += Self.time(ofRound: count) - Self.time(ofRound: 0)
+        let writeTime = Self.time(ofRound: count) - Self.time(ofRound: 0)
+        pausedUntil = max(pausedUntil + writeTime, extendSharedPause(writeTime))
         let identities: [String] = created.compactMap(CreationAllowance.identity)
         pausedIdentities = identities.isEmpty ? [] : pausedIdentities.union(identities)
         return cause
