@@ -264,6 +264,30 @@ def test_bulk_writes_take_turns_at_a_webhook(site, pool):
     assert codes(many.result() + one.result()) == [201] * 151
 
 
+def test_a_controller_takes_turns_at_a_webhook(site):
+    admin, _ = team(site, "scale-up")
+    released = threading.Semaphore(0)
+    labels = {"inject": "yes"}
+    injector = site.gate.configuration | {"objectSelector": {"matchLabels": labels}}
+    admin.add(create("mutatingwebhookconfigurations", "scale-up", webhooks=[injector]))
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main", "image": "web"}]}}
+    spec = {"replicas": 127, "template": template}
+    # After 63 pods, the controller creates 64 at a time. They have no names yet.
+    site.gate.arrived.clear()
+    site.gate.actions[None] = released.acquire
+    released.release(63)
+    try:
+        began = time.monotonic()
+        admin.add(create("replicationcontrollers", "scale-up/web", {"labels": {"app": "web"}}, spec=spec))
+        eventually(lambda: len(site.gate.arrived) >= 63 + 32)
+        time.sleep(1)
+        assert len(site.gate.arrived) <= 63 + 32 * (1 + (time.monotonic() - began) // 30)
+    finally:
+        site.gate.actions.clear()
+        released.release(127)
+    eventually(lambda: admin.get("replicationcontrollers", "scale-up/web")["status"]["replicas"] == 127)
+
+
 def test_the_webhooks_of_a_server_share_as_many_turns_as_their_timeout_allows(site, pool):
     admin, user = team(site, "shared")
     webhooks = [webhook(site, "shared", name=f"{name}.example.com", timeoutSeconds=5) for name in "abcd"]

@@ -22,7 +22,7 @@ extension Registry {
         _ propose: @Sendable (Message) async throws(APIError) -> Proposal
     ) async throws(APIError) -> EncodedObject {
         let deadline = ContinuousClock.now + Self.changeDurationMax
-        // The wait for its turn at a webhook can take all of a bulk operation's time.
+        // The wait for its turn at a webhook can take all of an operation's time.
         var assuredRetries: Int = operation.takesTurns ? Self.retriesMax : 0
         var operation: Operation = operation
         while true {

@@ -3,10 +3,10 @@ import Synchronization
 internal import Threads
 import Wire
 
-/// Makes bulk operations take turns at each server of webhooks.
+/// Makes bulk operations and the writes of controllers take turns at each server of webhooks.
 ///
-/// One bulk write runs hundreds of operations at a time. Their calls would queue at the webhook until everybody's calls
-/// time out, and `failurePolicy: Ignore` would then admit everything.
+/// One bulk write or scale-up runs hundreds of operations at a time. Their calls would queue at the webhook until
+/// everybody's calls time out, and `failurePolicy: Ignore` would then admit everything.
 final class WebhookTurns: Sendable {
     /// Counts until it is released.
     final class Turn: Sendable {
@@ -90,6 +90,6 @@ final class WebhookTurns: Sendable {
 }
 
 extension Operation {
-    /// Whether it is a write of the bulk service.
-    var takesTurns: Bool { channel == .direct && verb.isChange }
+    /// Whether it is a write of the bulk service, or of a component of this process. Neither has a rate limit.
+    var takesTurns: Bool { channel != .rest && verb.isChange }
 }

@@ -15,7 +15,7 @@ extension AdmissionRequest {
 
     /// Calls one webhook.
     ///
-    /// - Parameter deadline: Is postponed by the time that a bulk operation waits for its turn.
+    /// - Parameter deadline: Is postponed by the time that the operation waits for its turn.
     /// - Returns: Its JSON patch; nil if it does not change the object.
     func call(
         _ match: WebhookTable.Match, isMutating: Bool, until deadline: inout ContinuousClock.Instant
