@@ -1,5 +1,6 @@
 """The flags of Kubernetes' components, as installers set them, and `martlet migrate`."""
 
+import base64
 import http.server
 import json
 import os
@@ -282,6 +283,48 @@ def test_the_check_lists_every_problem_and_changes_nothing(tmp_path, etcd):
         "--etcd-snapshot", tmp_path / "backup.db", "--encryption-provider-config", tmp_path / "keys.json"
     )[0]
     assert with_keys == {finding for finding in of_objects if finding[0] != "fails"}
+
+
+def test_the_check_names_patterns_and_expressions_that_do_not_compile(tmp_path, etcd):
+    etcd = etcd()
+    plane = serve(tmp_path / "a", etcd, *API_ONLY)
+    admission = "/apis/admissionregistration.k8s.io/v1"
+    pattern = r"^\p{Lu}{1,9}$"
+    expression = f"object.metadata.name.matches(r'{pattern}')"
+    rules = [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["podtemplates"]}]
+    schema = {"type": "object", "properties": {"title": {"type": "string", "pattern": pattern}}}
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
+    names = {"plural": "ponds", "kind": "Pond"}
+    spec = {"group": "example.com", "scope": "Cluster", "names": names, "versions": [version]}
+    definition = {"metadata": {"name": "ponds.example.com"}, "spec": spec}
+    post(plane, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
+    spec = {"matchConstraints": {"resourceRules": rules}, "validations": [{"expression": expression}]}
+    post(plane, f"{admission}/validatingadmissionpolicies", {"metadata": {"name": "names"}, "spec": spec})
+    webhook = {
+        "name": "names.example.com",
+        "admissionReviewVersions": ["v1"],
+        "sideEffects": "None",
+        "clientConfig": {"url": "https://127.0.0.1:1/"},
+        "matchConditions": [{"name": "name", "expression": expression}],
+    }
+    post(plane, f"{admission}/mutatingwebhookconfigurations", {"metadata": {"name": "names"}, "webhooks": [webhook]})
+    assert plane.stop() == 0
+    found, text = findings("--etcd", etcd.urls)
+    assert not found and "ponds" not in text and " names" not in text
+
+    # Kubernetes knows the script Yi.
+    for key in (
+        "apiextensions.k8s.io/customresourcedefinitions/ponds.example.com",
+        "validatingadmissionpolicies/names",
+        "mutatingwebhookconfigurations/names",
+    ):
+        stored = base64.b64decode(etcd.get(f"/registry/{key}")[0]["value"])
+        etcd.put(f"/registry/{key}", stored.replace(b"p{Lu}", b"p{Yi}"))
+    assert findings("--etcd", etcd.urls)[0] == {
+        ("fails", "CustomResourceDefinition ponds.example.com"),
+        ("fails", "ValidatingAdmissionPolicy names"),
+        ("fails", "MutatingWebhookConfiguration names"),
+    }
 
 
 # MARK: Single flags

@@ -1,3 +1,5 @@
+import APIClient
+import APIErrors
 import Controllers
 import Etcd
 import Kubernetes
@@ -16,6 +18,14 @@ struct ObjectCheck {
         "deployments": AppsV1.Deployment.messageType, "replicasets": AppsV1.ReplicaSet.messageType,
         "statefulsets": AppsV1.StatefulSet.messageType,
         "apiextensions.k8s.io": ApiextensionsV1.CustomResourceDefinition.messageType,
+        "mutatingadmissionpolicies": AdmissionregistrationV1.MutatingAdmissionPolicy.messageType,
+        "mutatingwebhookconfigurations": AdmissionregistrationV1.MutatingWebhookConfiguration.messageType,
+        "validatingadmissionpolicies": AdmissionregistrationV1.ValidatingAdmissionPolicy.messageType,
+        "validatingwebhookconfigurations": AdmissionregistrationV1.ValidatingWebhookConfiguration.messageType,
+    ]
+    /// The fields that the server compiles, and without which it rejects valid requests.
+    private static let compiledFields: Set<Substring> = [
+        "pattern", "rule", "expression", "messageExpression", "valueExpression",
     ]
 
     private let objects: EtcdObjects
@@ -23,7 +33,7 @@ struct ObjectCheck {
     /// The first key and the number of keys, by resource and reason.
     private var unreadable: [[String]: (key: String, count: Int)] = [:]
     private var unknown: [String: Int] = [:]
-    private var definitions: [Finding] = []
+    private var invalid: [Finding] = []
     private var rollouts = PendingRollouts { ObjectRules.applyDefaults(to: &$0) }
 
     init(_ objects: EtcdObjects) { self.objects = objects }
@@ -61,12 +71,29 @@ struct ObjectCheck {
     }
 
     private mutating func inspect(_ object: Message) {
-        guard let definition = ApiextensionsV1.CustomResourceDefinition(object) else { return rollouts.add(object) }
-        for version in definition.spec.versions where version.schema != nil {
+        guard object.type.resource?.isNamespaced == false else { return rollouts.add(object) }
+        let subject = "\(object.type.kind) \(object.objectMeta.name)"
+        for version in ApiextensionsV1.CustomResourceDefinition(object)?.spec.versions ?? [] where version.schema != nil
+        {
             do throws(SchemaError) { _ = try StructuralSchema(version: version.tree) } catch {
-                let subject = "CustomResourceDefinition \(definition.metadata.name)"
-                definitions.append(Finding(.fails, subject, "the schema of \(version.name) cannot be used: \(error)"))
+                return invalid.append(
+                    Finding(.fails, subject, "the schema of \(version.name) cannot be used: \(error)"))
             }
+        }
+        let context = ValidationContext(now: object.objectMeta.creationTimestamp ?? Timestamp(seconds: 0))
+        let errors = ObjectRules.validate(object, old: nil, context)
+        let uncompiled = errors.filter {
+            $0.type == .invalid && Self.compiledFields.contains($0.field.split(separator: ".").last ?? "")
+        }
+        for error in uncompiled {
+            let cause = error.detail.prefix { $0 != "\n" }
+            invalid.append(Finding(.fails, subject, "\(error.field) cannot be compiled: \(cause)"))
+        }
+        // A stored object may break a rule that is newer than itself. It keeps working, but that can hide other errors.
+        if uncompiled.isEmpty, let error = errors.first {
+            let reason =
+                "its patterns and expressions, since it could not be created again: \(error.field): \(error.message)"
+            invalid.append(Finding(.isNotChecked, subject, reason))
         }
     }
 
@@ -78,7 +105,7 @@ struct ObjectCheck {
                     "has no entry below \(String(decoding: objects.keys.prefix, as: UTF8.self)): set --etcd-prefix")
             ]
         }
-        var findings: [Finding] = definitions
+        var findings: [Finding] = invalid
         for (cause, found) in unreadable {
             let subject: String = found.count == 1 ? found.key : "\(found.key) and \(found.count - 1) more"
             findings.append(Finding(.fails, subject, "cannot be read: \(cause[1])"))
