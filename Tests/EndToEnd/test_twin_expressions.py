@@ -38,7 +38,6 @@ DIFFERENT = {
     "double('1_0')",
     "{'a': 1, 'a': 2}",
     r"'α'.matches('\\p{Greek}')",
-    *(f"quantity('{text}').isInteger()" for text in ("1.5Gi", "2000m", "1.0")),
 }
 #: Kubernetes accepts these functions from v1.35 on.
 NEWER = {text for text in EXPRESSIONS if re.search(r"\]\.(slice|flatten|distinct|sort|reverse)|lists\.range", text)}

@@ -63,6 +63,21 @@ public struct Program: Sendable {
         for child in expression.children { collect(child, &names) }
     }
 
+    /// Why the expression is rejected in a new rule, although it works in one that an earlier version has stored.
+    public var errorInNewRule: CompilationError? {
+        Self.signMethod(in: expression).map {
+            let message =
+                "found no matching overload for 'sign' applied to 'kubernetes.Quantity.()': use sign(quantity)"
+            return CompilationError([CompilationError.Issue(message: message, offset: $0.offset)], in: source)
+        }
+    }
+
+    private static func signMethod(in expression: Expression) -> Expression? {
+        if case .call("sign", target: .some, let arguments) = expression.kind, arguments.isEmpty { return expression }
+        for child in expression.children { if let found = signMethod(in: child) { return found } }
+        return nil
+    }
+
     /// The type of the expression's value.
     public var type: CELType { expression.type }
 

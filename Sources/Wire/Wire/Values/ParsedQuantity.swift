@@ -4,6 +4,8 @@ struct ParsedQuantity {
     private(set) var format = Quantity.Format.decimalSI
     /// Kubernetes keeps texts of up to 18 digits that are nearly canonical, such as `+5` and `1.500`.
     private(set) var keepsText = false
+    /// Whether Kubernetes holds it as a 64-bit number with an exponent of at least zero.
+    private(set) var hasIntegerForm: Bool = false
 
     /// Larger exponents have no use, and the sum of two must not overflow.
     static let exponentMax: Int = 1 << 30
@@ -22,6 +24,7 @@ struct ParsedQuantity {
             .multiplied(by: Int128(1) << Int128(suffix.powerOfTwo))
         if exponent >= -9, scanner.isShort(with: suffix) {
             amount = number
+            hasIntegerForm = exponent >= 0
             keepsText = scanner.isNearlyCanonical(with: suffix)
         } else {
             bound(number)

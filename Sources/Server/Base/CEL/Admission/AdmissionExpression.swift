@@ -66,6 +66,9 @@ public struct AdmissionExpression: Sendable {
         return "must evaluate to \(expected) but got \(type.declaredName)"
     }
 
+    /// Why a new policy or webhook cannot have the expression; nil if it can.
+    public var errorInNewRule: String? { compilationError ?? program?.errorInNewRule?.message }
+
     /// The type of the value in other expressions, if this is a variable.
     var typeAsVariable: CELType { program?.type.withoutObjects ?? .dyn }
 

@@ -32,6 +32,9 @@ public struct DeviceExpression: Sendable {
         }
     }
 
+    /// Why a new selector cannot have the expression; nil if it can.
+    public var errorInNewRule: String? { program.errorInNewRule?.message }
+
     /// Estimated cost of the largest device.
     public var costMax: UInt64 { program.estimatedCost.max }
 

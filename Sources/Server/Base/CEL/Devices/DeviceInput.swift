@@ -33,7 +33,7 @@ public struct DeviceInput: Sendable {
         var capacity: [String: [String: CELValue]] = [:]
         for (name, amount) in self.capacity {
             let (domain, id) = parts(of: name)
-            capacity[domain, default: [:]][id] = .quantity(amount)
+            capacity[domain, default: [:]][id] = .quantity(amount, hasIntegerForm: Quantity.hasIntegerForm(amount.text))
         }
         return CELValue(fields: [
             "driver": .string(driver), "allowMultipleAllocations": .bool(allowsMultipleAllocations),

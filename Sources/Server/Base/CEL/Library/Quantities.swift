@@ -1,7 +1,7 @@
 internal import Wire
 
 extension Library {
-    /// Kubernetes' functions for quantities, versions and named formats.
+    /// Kubernetes' functions for quantities, versions and named formats. The method `sign` is only for stored rules.
     static let quantities = Library(
         signatures: """
             quantity(string) quantity
@@ -41,9 +41,9 @@ extension Library {
     private static let functions: [String: Function.Evaluate] = [
         "quantity": { (a) throws(EvaluationError) in
             let text = try text(a[0])
-            do throws(QuantityError) { return .quantity(try Quantity(parsing: text)) } catch {
-                throw EvaluationError(error.description)
-            }
+            do throws(QuantityError) {
+                return .quantity(try Quantity(parsing: text), hasIntegerForm: Quantity.hasIntegerForm(text))
+            } catch { throw EvaluationError(error.description) }
         },
         "isQuantity": { (a) throws(EvaluationError) in
             let text = try text(a[0])
@@ -58,12 +58,12 @@ extension Library {
             return .double(Double("\(amount.mantissa)e\(amount.exponent)") ?? 0)
         },
         "asInteger": { (a) throws(EvaluationError) in
-            guard let int = whole(try quantity(a[0])) else { throw EvaluationError("cannot convert value to integer") }
+            guard let int = try integer(a[0]) else { throw EvaluationError("cannot convert value to integer") }
             return .int(int)
         },
-        "isInteger": { (a) throws(EvaluationError) in .bool(whole(try quantity(a[0])) != nil) },
-        "add": { (a) throws(EvaluationError) in .quantity(try quantity(a[0]) + quantity(a[1])) },
-        "sub": { (a) throws(EvaluationError) in .quantity(try quantity(a[0]) - quantity(a[1])) },
+        "isInteger": { (a) throws(EvaluationError) in .bool(try integer(a[0]) != nil) },
+        "add": { (a) throws(EvaluationError) in try combined(a, +) },
+        "sub": { (a) throws(EvaluationError) in try combined(a, -) },
         "semver": { (a) throws(EvaluationError) in .semver(try version(a)) },
         "isSemver": { (a) throws(EvaluationError) in
             do throws(EvaluationError) { _ = try version(a) } catch {
@@ -88,14 +88,23 @@ extension Library {
     /// Returns a quantity, or converts a number to one.
     private static func quantity(_ value: CELValue) throws(EvaluationError) -> Quantity {
         switch value {
-        case .quantity(let quantity): return quantity
+        case .quantity(let quantity, _): return quantity
         case .int(let int): return Quantity(Int(int), format: .decimalExponent)
         default: throw .noSuchOverload
         }
     }
 
-    /// The value as an integer, if it fits in 64 bits.
-    private static func whole(_ quantity: Quantity) -> Int64? {
+    private static func combined(_ a: [CELValue], _ operation: (Quantity, Quantity) -> Quantity)
+        throws(EvaluationError) -> CELValue
+    {
+        let hasFraction = a.contains { if case .quantity(let one, false) = $0 { !one.isZero } else { false } }
+        return .quantity(operation(try quantity(a[0]), try quantity(a[1])), hasIntegerForm: !hasFraction)
+    }
+
+    /// Returns nil unless the quantity has an integer form, and fits in 64 bits.
+    private static func integer(_ value: CELValue) throws(EvaluationError) -> Int64? {
+        if case .quantity(_, hasIntegerForm: false) = value { return nil }
+        let quantity = try quantity(value)
         let units = Int64(quantity.units)
         return Quantity(Int(units)).compare(quantity) == 0 ? units : nil
     }

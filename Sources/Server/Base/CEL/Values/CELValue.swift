@@ -16,7 +16,8 @@ public enum CELValue: Sendable {
     indirect case map(CELMap)
     indirect case optional(CELValue?)
     case type(CELType)
-    indirect case quantity(Quantity)
+    /// Only a quantity with an integer form can be converted to an integer.
+    indirect case quantity(Quantity, hasIntegerForm: Bool)
     indirect case url(WebURL)
     indirect case ip(IPAddress)
     indirect case cidr(AddressRange)

@@ -55,8 +55,8 @@ extension DefinitionExpressions {
         var countMax: UInt64? = 1
         /// The list in which old and new values can't be correlated.
         var uncorrelatable: String?
-        /// Whether each rule may cost more than the limit.
-        var allowsExpensiveRules = false
+        /// Whether the stored definition has the same rules. Each may then cost more than the limit.
+        var isStored: Bool = false
         /// The fields of the definition that have other errors.
         var wrongFields: [String] = []
 
@@ -79,7 +79,7 @@ extension DefinitionExpressions {
         _ errors: inout ErrorCollector
     ) {
         var costs: [(field: String, cost: UInt64)] = []
-        let root = Place(isResource: true, allowsExpensiveRules: isUnchanged, wrongFields: wrongFields)
+        let root = Place(isResource: true, isStored: isUnchanged, wrongFields: wrongFields)
         check(schema, structure.root, root, &costs, &errors)
         var total: UInt64 = 0
         for (_, cost) in costs { total = total.addingReportingOverflow(cost).overflow ? .max : total + cost }
@@ -149,9 +149,10 @@ extension DefinitionExpressions {
         case .failure(let error): errors.invalid("rule", shown, error.message)
         case .success(let program) where program.type != .bool:
             errors.invalid("rule", shown, "cel expression must evaluate to a bool")
-        case .success: break
+        case .success(let program):
+            if !place.isStored, let error = program.errorInNewRule { errors.invalid("rule", shown, error.message) }
         }
-        if let error = rule.messageError {
+        if let error = rule.messageError ?? (place.isStored ? nil : rule.messageProgram?.errorInNewRule) {
             errors.invalid("messageExpression", shown, "messageExpression \(error.message.trimmingPrefix("program "))")
         } else if let type = rule.messageProgram?.type, type != .string {
             errors.invalid("messageExpression", shown, "messageExpression must evaluate to a string")
@@ -173,13 +174,13 @@ extension DefinitionExpressions {
             let (product, isTooLarge) = program.estimatedCost.max.multipliedReportingOverflow(by: count)
             let cost = isTooLarge ? .max : product
             costs.append((errors.path("rule"), cost))
-            if cost > ruleCostMax, !place.allowsExpensiveRules {
+            if cost > ruleCostMax, !place.isStored {
                 errors.forbidden("rule", costMessage("estimated rule cost", cost, ruleCostMax))
             }
         }
         guard let cost = rule.messageProgram?.estimatedCost.max else { return }
         costs.append((errors.path("messageExpression"), cost))
-        if cost > ruleCostMax, !place.allowsExpensiveRules {
+        if cost > ruleCostMax, !place.isStored {
             errors.forbidden("messageExpression", costMessage("estimated messageExpression cost", cost, ruleCostMax))
         }
     }

@@ -124,6 +124,6 @@ extension ErrorCollector {
         _ field: String, _ text: String, _ missing: String = "", compile: (String) -> AdmissionExpression
     ) {
         if text.allSatisfy(\.isWhitespace) { return required(field, missing) }
-        if let why = compile(text).compilationError { invalid(field, text, why) }
+        if let why = compile(text).errorInNewRule { invalid(field, text, why) }
     }
 }

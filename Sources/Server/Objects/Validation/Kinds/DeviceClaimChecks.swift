@@ -97,7 +97,9 @@ enum DeviceClaimChecks {
             errors.tooLong("cel.expression", bytesMax: expressionBytesMax)
         } else {
             do throws(DeviceExpression.Problem) {
-                guard try DeviceExpression(expression).isTooComplex else { return }
+                let compiled = try DeviceExpression(expression)
+                if let why = compiled.errorInNewRule { return errors.invalid("cel.expression", expression, why) }
+                guard compiled.isTooComplex else { return }
                 errors.forbidden("cel.expression", "too complex, exceeds cost limit")
             } catch { errors.invalid("cel.expression", expression, error.description) }
         }
