@@ -210,13 +210,18 @@ def test_claims_that_name_no_usable_node(cluster):
     assert finding["status"] == "problem" and finding["message"].endswith(f"empty: {before} (default/before)")
 
 
-def test_a_claim_that_a_new_directory_cannot_serve_is_refused(cluster):
+def test_a_class_with_parameters_gets_its_volume_and_a_warning(cluster):
     cluster.add_node("a")
     cluster.add_class("fast", parameters={"path": "/mnt/ssd"})
     cluster.claim("fast", storageClassName="fast")
+    eventually(lambda: cluster.items(VOLUMES) and cluster.has_event("ignores parameters"))
+
+
+def test_a_claim_that_a_new_directory_cannot_serve_is_refused(cluster):
+    cluster.add_node("a")
     cluster.claim("gold", "a", volumeAttributesClassName="gold")
     cluster.claim("photos", "a", selector={"matchLabels": {"data": "photos"}})
-    for cause in ("takes no parameters", "has no volume attributes", "a claim with a selector"):
+    for cause in ("has no volume attributes", "a claim with a selector"):
         eventually(lambda cause=cause: cluster.has_event(cause))
     assert not cluster.items(VOLUMES)
     spec = {"storageClassName": "late", "capacity": {"storage": "1"}, "accessModes": ["ReadWriteOnce"]}

@@ -147,7 +147,8 @@ struct ObservedClaim: Sendable {
             return [.update(changed.tree, [note(.warning, "ProvisioningFailed", "node \"\(node)\" not found")])]
         }
         let volume = HostPathProvisioner.volume(for: claim, storageClass, place)
-        return [
+        let warning = HostPathProvisioner.warning(about: storageClass, place).map { warn("ParametersIgnored", $0) }
+        return (warning.map { [$0] } ?? []) + [
             .create(volume.tree),
             announce(
                 "ProvisioningSucceeded",

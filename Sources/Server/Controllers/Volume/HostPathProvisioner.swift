@@ -47,7 +47,7 @@ public enum HostPathProvisioner {
         _ claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass, _ place: Place
     ) -> String? {
         if case .nowhere = place { return "no node matches the allowedTopologies of the StorageClass" }
-        if case .node = place, let refusal = refusalOfDirectory(claim, storageClass) { return refusal }
+        if case .node = place, let refusal = refusalOfDirectory(claim) { return refusal }
         if claim.spec.dataSource != nil || claim.spec.dataSourceRef != nil {
             return "plugin \"\(name)\" is not a CSI plugin. Only CSI plugin can provision a claim with a datasource"
         }
@@ -58,20 +58,21 @@ public enum HostPathProvisioner {
     }
 
     /// Returns what a claim asks for that a new directory does not have.
-    private static func refusalOfDirectory(
-        _ claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass
-    ) -> String? {
+    private static func refusalOfDirectory(_ claim: CoreV1.PersistentVolumeClaim) -> String? {
         if claim.spec.volumeMode == "Block" {
             return "\(name) creates directories, not block devices: use the volumeMode Filesystem"
         }
         if let selector = claim.spec.selector, !selector.matchLabels.isEmpty || !selector.matchExpressions.isEmpty {
             return "\(name) creates no volume for a claim with a selector: create a volume that matches it"
         }
-        if claim.spec.volumeAttributesClassName?.isEmpty == false {
-            return "\(name) has no volume attributes: create the claim without volumeAttributesClassName"
-        }
-        guard !storageClass.parameters.isEmpty else { return nil }
-        return "\(name) takes no parameters: create the StorageClass \"\(storageClass.metadata.name)\" without them"
+        guard claim.spec.volumeAttributesClassName?.isEmpty == false else { return nil }
+        return "\(name) has no volume attributes: create the claim without volumeAttributesClassName"
+    }
+
+    /// Returns what a new directory lacks of its class. Kubernetes' host path provisioner reads no parameters either.
+    static func warning(about storageClass: StorageV1.StorageClass, _ place: Place) -> String? {
+        guard case .node = place, !storageClass.parameters.isEmpty else { return nil }
+        return "\(name) ignores parameters: create the StorageClass \"\(storageClass.metadata.name)\" without them"
     }
 
     /// Returns a volume of the requested size, bound to the claim.
