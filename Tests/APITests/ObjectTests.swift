@@ -88,6 +88,15 @@ struct ObjectTests {
         #expect(late["message"] == "resourceVersion should not be set on objects to be created")
     }
 
+    @Test("a placeholder for the version of a new object is replaced", arguments: ["0", "v1", "-1"])
+    func placeholderOfNew(version: String) async throws {
+        let world = try await World()
+        let created = try await world.ask(.post(maps, #"{"metadata":{"name":"m","resourceVersion":"\#(version)"}}"#))
+        #expect(created.status == 201)
+        let stored = try await world.ask(.get(maps + "/m"))
+        #expect(stored["metadata.resourceVersion"].flatMap(UInt64.init) ?? 0 > 0)
+    }
+
     @Test("an update that changes nothing writes nothing")
     func sameUpdate() async throws {
         let world = try await World()

@@ -16,7 +16,7 @@ extension Registry {
         let current: CurrentObject? = proposal.current
         try Budget.chargeRequest()
         // Kubernetes checks this when it writes, so that the client reads first what validation and admission say.
-        if current == nil, !operation.write.isDryRun, !object.metadata.namesNoVersion {
+        if current == nil, !operation.write.isDryRun, UInt64(object.metadata.resourceVersion) ?? 0 != 0 {
             throw .failure("resourceVersion should not be set on objects to be created")
         }
         rehearsal?.check(object)
