@@ -569,7 +569,7 @@ targets += group(
         module(
             "Fuzzing",
             uses: """
-                CEL Checksum Doctor Etcd GRPC LogTape Manifests Registry RegularExpressions Replica Repositories
+                CEL Checksum Doctor Etcd GRPC LogTape Manifests PKI Registry RegularExpressions Replica Repositories
                 SeededRandomness SPDY StoreCore Transport WebSockets Wire
                 """, exclude: ["Seeds"]),
         tests("Fuzzing", uses: "Fuzzing SeededRandomness"),

@@ -10,7 +10,7 @@ import Wire
 package enum Target: String, CaseIterable, Sendable {
     case json, yaml, protobuf, stored, patch, apply, selector, log, frame, schema, path, expression, request, message
     case websocket, spdy, snapshot, skeleton, manifest, repository, dump
-    case metrics, undelete
+    case metrics, undelete, certificate
 
     static let chosen: Target = {
         let name = unsafe getenv("MARTLET_FUZZ_TARGET").map { unsafe String(cString: $0) }
@@ -33,6 +33,7 @@ package enum Target: String, CaseIterable, Sendable {
         case .selector: feedTexts(input)
         case .metrics: feedMetrics(input)
         case .undelete: feedUndelete(input)
+        case .certificate: feedCertificate(input)
         case .log: feedLog(input)
         case .frame: feedFrame(input)
         case .schema: feedSchema(input)

@@ -11,7 +11,9 @@ struct MutationTests {
         "\\u0000", "\\ud800", "\u{feff}", "\u{2028}", "\0", "? ", "|", "!!binary ", "99999999999999999999",
     ]
 
-    @Test("keep their invariants", arguments: [Target.skeleton, .metrics, .manifest, .repository, .dump, .undelete])
+    @Test(
+        "keep their invariants",
+        arguments: [Target.skeleton, .metrics, .manifest, .repository, .dump, .undelete, .certificate])
     func mutations(_ target: Target) throws {
         let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .appendingPathComponent("Fuzzing/Seeds/\(target.rawValue)")
@@ -20,7 +22,9 @@ struct MutationTests {
         let runs = try #require(Int(ProcessInfo.processInfo.environment["MARTLET_MUTATIONS"] ?? "\(Seeds.count(300))"))
         var random = SeededRandom(seed: Seeds.one(1))
         for name in names {
-            let seed = [UInt8](try Data(contentsOf: directory.appendingPathComponent(name)))
+            let file = try Data(contentsOf: directory.appendingPathComponent(name))
+            let data = name.hasSuffix(".base64") ? Data(base64Encoded: file, options: .ignoreUnknownCharacters) : file
+            let seed = [UInt8](try #require(data))
             for _ in 0..<runs {
                 var input = seed
                 for _ in 0...random.below(3) { mutate(&input, using: &random) }

@@ -1,7 +1,7 @@
 internal import COpenSSL
 
 /// The parts of a certificate that Go reads more strictly than OpenSSL.
-struct CertificateFields {
+package struct CertificateFields {
     private typealias Tag = DERElement.Tag
 
     let key: SubjectKey
@@ -11,7 +11,7 @@ struct CertificateFields {
     private(set) var hasUnhandledCriticalExtension: Bool = false
 
     /// - Throws: If Go cannot parse the certificate, or OpenSSL one of its extensions.
-    init(_ certificate: Certificate) throws(CertificateDefect) {
+    package init(_ certificate: Certificate) throws(CertificateDefect) {
         let der: [UInt8]
         do throws(PKIError) { der = try certificate.der() } catch {
             throw CertificateDefect("is unreadable (\(error))")

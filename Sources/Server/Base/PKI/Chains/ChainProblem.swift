@@ -25,7 +25,7 @@ public enum ChainProblem: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 /// What is wrong with one certificate, as the rest of a sentence.
-struct CertificateDefect: Error {
+package struct CertificateDefect: Error {
     static let encoding: CertificateDefect = CertificateDefect("is not encoded as RFC 5280 requires")
 
     let reason: String

@@ -1,5 +1,5 @@
 /// A value in ASN.1's distinguished encoding. OpenSSL also reads other encodings, which Go rejects.
-struct DERElement: Hashable {
+package struct DERElement: Hashable {
     enum Tag {
         static let boolean: UInt8 = 0x01
         static let integer: UInt8 = 0x02
@@ -27,14 +27,14 @@ struct DERElement: Hashable {
     init(_ tag: UInt8, of children: [DERElement]) { self.init(tag, children.flatMap(\.encoded)[...]) }
 
     /// Reads exactly one element, and checks the encoding of all elements in it.
-    init(parsing bytes: ArraySlice<UInt8>) throws(CertificateDefect) {
+    package init(parsing bytes: ArraySlice<UInt8>) throws(CertificateDefect) {
         let all: [DERElement] = try DERElement(Tag.sequence, bytes).children()
         guard all.count == 1 else { throw .encoding }
         self = all[0]
         try check(depth: 0)
     }
 
-    var encoded: [UInt8] {
+    package var encoded: [UInt8] {
         let length: [UInt8] = [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: contents.count >> $0) }
         let digits: [UInt8] = Array(length.drop { $0 == 0 })
         let header: [UInt8] = contents.count < 0x80 ? [tag, length[3]] : [tag, 0x80 | UInt8(digits.count)] + digits

@@ -4,7 +4,7 @@ internal import COpenSSL
 struct NameConstraints {
     private typealias Tag = DERElement.Tag
 
-    /// Go's limit.
+    /// Each name is compared with each constraint, so this limits the time that a peer's chain can take.
     private static let comparisonsMax: Int = 250_000
     private static let malformed: CertificateDefect = CertificateDefect("has malformed name constraints")
 

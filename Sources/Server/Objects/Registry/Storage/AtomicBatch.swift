@@ -50,6 +50,16 @@ package final class AtomicBatch: Sendable {
             if compareIndexes[key] == nil { compareIndexes[key] = transaction.compares.count }
             transaction.compares.append(Compare(key, .equal, .modRevision(revision)))
         }
+
+        func assertConsistency() {
+            assert(compareIndexes.count == expected.count && earlier.count == writeCount)
+            assert(compareIndexes.allSatisfy { transaction.compares[$0.value].range == .key($0.key) })
+            assert(expected.values.allSatisfy { !AtomicBatch.isPending($0) }, "only a stored revision can be compared")
+            assert(written.values.joined().allSatisfy { expected[$0] != nil && entries[$0] != nil })
+            assert(comparedContainers.keys.allSatisfy { expected[$0] != nil })
+            assert(entries.values.allSatisfy { ($0.value == nil) == ($0.revision == Revision.none) })
+            assert(dependentRequests.isSubset(of: readers.values.joined()))
+        }
     }
 
     /// What was there before the batch.
@@ -76,6 +86,7 @@ package final class AtomicBatch: Sendable {
     /// All writes, with the assumptions that they depend on.
     private var transaction: Transaction {
         state.withLock { state in
+            state.assertConsistency()
             var transaction = state.transaction
             transaction.separatesRevisions = state.writeCount > 1
             return transaction
@@ -356,6 +367,7 @@ extension AtomicBatch {
                     return false
                 }
             }
+            assert(known.transaction.compares[index].range == .key(key))
             known.expected[key] = revision
             known.transaction.compares[index] = Compare(key, .equal, .modRevision(revision))
         }
