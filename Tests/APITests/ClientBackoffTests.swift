@@ -11,15 +11,13 @@ import Testing
         return backoff
     }
 
-    @Test(arguments: [(5, 100, [1, 2]), (1, 60000, [1, 2]), (5, 640, [1]), (5, 5120, [Int]())])
-    func sparesFirstRequestsLast(refusals: Int, milliseconds: Int, failing: [Int]) {
-        var backoff = backoff(after: refusals, .refusal)
-        let retry = start + .milliseconds(milliseconds)
-        _ = backoff.admit(nil, for: "patch a", number: 8, now: retry)
-        let failed = [1, 2].filter { backoff.admit(.loss, for: "create b", number: $0, now: retry) != nil }
-        let later = backoff.admit(.loss, for: "create c", number: 2, now: retry + .seconds(6))
-        #expect(failed == failing)
-        #expect(later == .loss)
+    @Test(arguments: [
+        (4, FaultSchedule.Fault.refusal, false), (5, .refusal, true), (5, .loss, true), (9, .throttling, false),
+    ])
+    func sparesAClientForThreeSecondsFromItsReturn(count: Int, fault: FaultSchedule.Fault, isSpared: Bool) {
+        var backoff = backoff(after: count, fault)
+        let faults = [60, 62, 63].map { backoff.admit(.throttling, for: "get b", number: 1, now: start + .seconds($0)) }
+        #expect(faults == (isSpared ? [nil, nil, .throttling] : [.throttling, .throttling, .throttling]))
     }
 
     @Test(arguments: [FaultSchedule.Fault.refusal, .loss])
@@ -31,14 +29,6 @@ import Testing
         _ = backoff.admit(nil, for: "get b", number: 1, now: start)
         #expect(!backoff.isBackingOff(now: start))
         #expect(backoff.unretried == (fault == .loss ? [] : ["patch a"]))
-    }
-
-    @Test func sparesABackoffThatBeginsWithASecond() {
-        var backoff = ClientBackoff()
-        let faults = [0, 1, 3, 7].map {
-            backoff.admit(.refusal, for: "get \($0)", number: 1, now: start + .seconds($0))
-        }
-        #expect(faults == [.refusal, .refusal, .refusal, nil])
     }
 
     /// A model of controller-runtime that applies all its objects in each reconcile.

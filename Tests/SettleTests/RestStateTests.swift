@@ -7,7 +7,8 @@ import Wire
 struct RestStateTests {
     /// The log is read at second 100, and the quiet period is 3 seconds.
     @Test(arguments: [
-        ("repeated: [{code: 200, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 4000}]", 103),
+        ("repeated: [{code: 200, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 4000}]", 100),
+        ("repeated: [{code: 200, count: 9, pauseMilliseconds: 2000, earlierPauseMilliseconds: 2000}]", 103),
         ("repeated: [{code: 409, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 4000}]", 120),
         ("repeated: [{code: 409, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 8000}]", 103),
         ("repeated: [{code: 422, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 10}]", 103),

@@ -37,6 +37,9 @@ struct RepeatedWrite {
     /// Correct clients too create what exists, delete what is gone, and write from a stale cache.
     var isRoutine: Bool { isEmpty || code == 409 || code == 404 && request == "delete" }
 
+    /// Whether it is a periodic resync. Those of many objects can follow each other closely, and are no loop.
+    func isResync(quiet: Duration) -> Bool { isEmpty && pause >= quiet }
+
     /// Whether the client may still be retrying. A backoff doubles its pauses, which soon exceed any quiet period.
     func isExpectedAgain(at now: Duration) -> Bool {
         guard !author.isBuiltIn, !isEmpty, count >= Self.retriesMin, now < last + pause * 5 / 2 else { return false }

@@ -40,14 +40,15 @@ struct RestState {
         if let withheld = log.integer("withheld"), withheld <= changes.revision { lastWithheld = now }
     }
 
-    private var lastWrite: Duration {
-        repeated.filter { !$0.author.isBuiltIn }.map(\.last).reduce(changes.last) { max($0, $1) }
+    private func lastWrite(quiet: Duration) -> Duration {
+        repeated.filter { !$0.author.isBuiltIn && !$0.isResync(quiet: quiet) }.map(\.last).reduce(changes.last, max)
     }
 
     private func faultsEnd(quiet: Duration) -> Duration { max(lastWithheld + quiet, retryEnd) }
 
     func isQuiet(for quiet: Duration, at now: Duration) -> Bool {
-        now >= max(lastWrite + quiet, faultsEnd(quiet: quiet)) && !repeated.contains { $0.isExpectedAgain(at: now) }
+        now >= max(lastWrite(quiet: quiet) + quiet, faultsEnd(quiet: quiet))
+            && !repeated.contains { $0.isExpectedAgain(at: now) }
     }
 
     /// - Parameter time: From the start of the command to its end.
@@ -58,7 +59,7 @@ struct RestState {
         let now: Duration = time.upperBound
         let middle: Duration = (time.lowerBound + now) / 2
         let isRetrying: Bool = repeated.contains { $0.isExpectedAgain(at: now) }
-        let since: Duration = isAtRest ? time.lowerBound : isRetrying ? middle : min(middle, lastWrite)
+        let since: Duration = isAtRest ? time.lowerBound : isRetrying ? middle : min(middle, lastWrite(quiet: quiet))
         var report = RestReport(
             isAtRest: isAtRest, objectCount: changes.objectCount,
             changing: isAtRest ? [] : changes.histories(since: since, authors: authors))
