@@ -288,6 +288,21 @@ def test_a_controller_takes_turns_at_a_webhook(site):
     eventually(lambda: admin.get("replicationcontrollers", "scale-up/web")["status"]["replicas"] == 127)
 
 
+def test_five_jobs_call_a_webhook_at_a_time(site):
+    admin, _ = team(site, "herd")
+    pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "task"}]}
+    job = {"metadata": {"generateName": "task-", "labels": {"app": "task"}}}
+    job["spec"] = {"template": {"metadata": {"labels": SLOW}, "spec": pod}}
+    with site.gate.closed():
+        began = time.monotonic()
+        for _ in range(20):
+            assert admin.request("POST", "/apis/batch/v1/namespaces/herd/jobs", job)[0] == 201
+        eventually(lambda: len(site.gate.arrived) >= 5)
+        time.sleep(1)
+        assert len(site.gate.arrived) <= 5 * (1 + (time.monotonic() - began) // 30)
+    eventually(lambda: len(admin.get("pods", "herd/")["items"]) == 20)
+
+
 def test_the_webhooks_of_a_server_share_as_many_turns_as_their_timeout_allows(site, pool):
     admin, user = team(site, "shared")
     webhooks = [webhook(site, "shared", name=f"{name}.example.com", timeoutSeconds=5) for name in "abcd"]

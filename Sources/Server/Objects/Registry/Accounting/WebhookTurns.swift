@@ -1,4 +1,5 @@
 import APIErrors
+import Kubernetes
 import Synchronization
 internal import Threads
 import Wire
@@ -26,6 +27,8 @@ final class WebhookTurns: Sendable {
     private static let waiterBytes: Int = 8 << 10
 
     private let webhooks: Mutex<[String: UserTurns<Waiter>]> = Mutex([:])
+    /// By the webhook and the controller's user.
+    private let owners: Mutex<[[String]: OwnerTurns<Waiter>]> = Mutex([:])
     /// Limits the queues.
     private let memory: UserPool = UserPool(
         UserLedger.Limits(userMax: 128 << 20, tenantMax: 192 << 20, scarceFrom: 256 << 20, guaranteed: 16 << 20))
@@ -53,6 +56,7 @@ final class WebhookTurns: Sendable {
         let bytes: Int = Self.waiterBytes + Budget.suspended { object.map { ObjectCodec.bytes($0).count } ?? 0 }
         guard let share = memory.take(bytes, for: caller) else { throw .tooManyCalls(to: webhook) }
         defer { extendLifetime(share) }
+        let ownerTurn = try await waitForOwner(of: object, at: webhook, operation)
         // An administrator's calls overrun a webhook as well.
         let account: UserAccount = UserAccount(user: caller.user, isExempt: false)
         let (grants, waiter) = AsyncStream.makeStream(of: Void.self)
@@ -63,14 +67,48 @@ final class WebhookTurns: Sendable {
             return webhooks[webhook, default: UserTurns(limits)].begin(
                 waiter, for: account, goesFirst: operation.isRetry)
         }
-        if !mayCall {
-            operation.slot?.pause()
-            defer { operation.slot?.resume() }
-            var isGranted: Bool = false
-            for await _ in grants { isGranted = true }
-            guard isGranted else { throw .requestTimeout }
+        if !mayCall { try await Self.wait(for: grants, operation) }
+        return Turn { [self] in withExtendedLifetime(ownerTurn) { end(at: webhook, for: account) } }
+    }
+
+    /// Returns nil unless a controller writes. The scheduler binds any number of pods at a time, as in Kubernetes.
+    private func waitForOwner(of object: Message?, at webhook: String, _ operation: Operation) async throws(APIError)
+        -> Turn?
+    {
+        guard operation.channel == .component, object?.type !== CoreV1.Binding.messageType else { return nil }
+        let name = object?.metadata.controllerReference?.name ?? operation.name ?? ""
+        let owner = "\(operation.namespace ?? "")/\(name)"
+        let key = [webhook, UserAccount(operation.caller).user]
+        let (grants, waiter) = AsyncStream.makeStream(of: Void.self)
+        let mayCall = owners.withLock { $0[key, default: OwnerTurns()].begin(waiter, for: owner) }
+        if !mayCall { try await Self.wait(for: grants, operation) }
+        return Turn { [self] in end(for: owner, key) }
+    }
+
+    private static func wait(for grants: AsyncStream<Void>, _ operation: Operation) async throws(APIError) {
+        operation.slot?.pause()
+        defer { operation.slot?.resume() }
+        var isGranted: Bool = false
+        for await _ in grants { isGranted = true }
+        guard isGranted else { throw .requestTimeout }
+    }
+
+    /// Returns false if the operation was cancelled, and passes its turn on.
+    private static func grant(_ waiter: Waiter) -> Bool {
+        defer { waiter.finish() }
+        if case .terminated = waiter.yield() { return false }
+        return true
+    }
+
+    private func end(for owner: String, _ key: [String]) {
+        var ended = [owner]
+        while let owner = ended.popLast() {
+            let ready = owners.withLock { owners in
+                defer { if owners[key]?.isIdle == true { owners[key] = nil } }
+                return owners[key]?.end(for: owner) ?? []
+            }
+            ended += ready.filter { !Self.grant($0.waiter) }.map(\.owner)
         }
-        return Turn { [self] in end(at: webhook, for: account) }
     }
 
     private func end(at webhook: String, for account: UserAccount) {
@@ -80,11 +118,7 @@ final class WebhookTurns: Sendable {
                 defer { if webhooks[webhook]?.isIdle == true { webhooks[webhook] = nil } }
                 return webhooks[webhook]?.end(for: account) ?? []
             }
-            for (waiter, next) in ready {
-                // A cancelled operation passes its turn on.
-                if case .terminated = waiter.yield() { ended.append(next) }
-                waiter.finish()
-            }
+            ended += ready.filter { !Self.grant($0.job) }.map(\.account)
         }
     }
 }
