@@ -37,12 +37,12 @@ struct CrashHistoryTests {
         #expect(history(pods).skippedScope(of: Self.scheduler) == .component)
     }
 
-    @Test("does not blame an object for a strategy, or for crashes of more than a day ago")
+    @Test("blames a pod for a crash in a strategy, but not for crashes of more than a day ago")
     func notCounted() {
         let pod = Self.pod("web")
         var inStrategy = pod
         inStrategy.strategy = "mine"
-        #expect(history(Array(repeating: inStrategy, count: 10)).skippedScope(of: pod) == nil)
+        #expect(history([inStrategy, inStrategy]).skippedScope(of: pod) == .object)
         #expect(history([pod, pod], ageSeconds: CrashHistory.keptSeconds).skippedScope(of: pod) == nil)
     }
 

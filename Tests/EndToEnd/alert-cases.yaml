@@ -168,3 +168,9 @@ MartletControllerNoProgress:
   - martlet_controller_stalled_seconds{cause="looping",name="replicaset-controller",object="a/b"}: 700
   quiet:
   - martlet_controller_stalled_seconds{cause="failing",name="job-controller",object="a/b"}: 200
+MartletStrategyUnused:
+  fires:
+  - martlet_scheduler_strategy_unused{role="active"}: 1
+  quiet:
+  - martlet_scheduler_strategy_unused{role="active"}: 0x170 1 0x9
+    martlet_scheduler_strategy_unused{role="shadow"}: 1

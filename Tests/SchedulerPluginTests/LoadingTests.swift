@@ -57,7 +57,7 @@ import Testing
         let directory = try PluginDirectory("spread")
         #expect(
             directory.refusal("binpacking")
-                == "there is no strategy binpacking in DIR, which has spread")
+                == "there is no strategy binpacking in DIR, which has spread; Martlet includes affinity, bin-packing")
         #expect(
             try PluginDirectory().refusal("spread")
                 == "there is no strategy spread in DIR, which has none")

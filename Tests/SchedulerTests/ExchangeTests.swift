@@ -112,7 +112,7 @@ struct ExchangeTests {
         #expect(
             policy()?.status.conditions.first?.message
                 == "strategy misbehaving does not answer while it is loaded, so it is not used; choose another strategy, "
-                + "or mend its library and choose it again")
+                + "or install a library that works")
         task.cancel()
         await task.value
     }

@@ -92,7 +92,7 @@ struct HangTests {
             (
                 "hang",
                 "does not answer, so the built-in strategy has taken over; choose another "
-                    + "strategy, or mend its library and choose it again"
+                    + "strategy, or install a library that works"
             ),
             ("score", "fails to answer; the built-in strategy has taken over"),
         ])

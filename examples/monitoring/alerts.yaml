@@ -185,3 +185,10 @@ groups:
     annotations:
       summary: "{{ $labels.name }} makes no progress on {{ $labels.object }}."
       description: See the cause in the events of that object.
+  - alert: MartletStrategyUnused
+    expr: max_over_time(martlet_scheduler_strategy_unused{role="active"}[10m]) == 1
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: The strategy of the SchedulingPolicy, or its settings, are not in use or keep failing.
+      description: kubectl get schedulingpolicy -o wide shows the cause.

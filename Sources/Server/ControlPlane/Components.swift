@@ -143,7 +143,7 @@ struct Components: Sendable {
         Scheduler(
             client: clients(.component("kube-scheduler")), time: time, configuration: settings.scheduler,
             placesGroups: settings.placesGangs, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
-            crashes: crashGuard, members: { [members] in members.libraries() }, revisionAge: { clock.age(of: $0) },
+            members: { [members] in members.libraries() }, revisionAge: { clock.age(of: $0) },
             companion: policyRebalancing, logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
     }
 }

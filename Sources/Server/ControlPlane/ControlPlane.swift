@@ -70,7 +70,7 @@ package struct ControlPlane {
             settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings),
             advisor: advisor, measurements: measurements, members: members, snapshots: snapshots)
         let crashGuard = CrashGuard(
-            path: settings.dataDirectory + "/crashes", earlierPath: settings.dataDirectory + "/strategies-in-use",
+            path: settings.dataDirectory + "/crashes",
             client: InProcessClient(server: server, as: .system), time: time)
         measurements.crashGuard.withLock { $0 = crashGuard }
 

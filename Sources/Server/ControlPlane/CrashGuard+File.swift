@@ -7,10 +7,8 @@ import Wire
 extension CrashGuard {
     /// Reads the crashes in a file, logs them, and has further ones recorded there. Errors of the file are logged.
     ///
-    /// - Parameters:
-    ///   - earlierPath: Where earlier versions recorded strategies. That file is merged into the history.
-    ///   - client: Writes the events.
-    package convenience init(path: String, earlierPath: String, client: any APIClient, time: any TimeSource) {
+    /// - Parameter client: Writes the events.
+    package convenience init(path: String, client: any APIClient, time: any TimeSource) {
         let logger = Logger(label: "crashes")
         func read(_ path: String) -> String? {
             guard Files.exists(path) else { return nil }
@@ -19,8 +17,7 @@ extension CrashGuard {
                 return nil
             }
         }
-        let earlier = read(earlierPath)
-        var history = CrashHistory("\(read(path) ?? "")\n\(earlier ?? "")", nowSeconds: time.now.seconds)
+        var history = CrashHistory(read(path) ?? "", nowSeconds: time.now.seconds)
         if history.damagedCount > 0 { logger.warning("\(path) has \(history.damagedCount) damaged lines") }
         for crash in history.crashes where !crash.isSuspicion {
             logger.warning("the process crashed at \(Timestamp(seconds: crash.seconds).rfc3339) in \(crash.activity)")
@@ -29,7 +26,6 @@ extension CrashGuard {
             try WorkFile.start(at: path + ".in-progress") { exit in
                 for line in exit.report { logger.warning("\(line)") }
                 for activity in exit.suspects { history.suspect(activity, seconds: time.now.seconds) }
-                history.libraries.recordExit(with: exit.libraries, seconds: time.now.seconds)
             }
         } catch { logger.warning("work in progress is not recorded, so a kill will leave no trace: \(error)") }
         let save: @Sendable (CrashHistory) -> Void = { history in
@@ -40,7 +36,6 @@ extension CrashGuard {
         do throws(FileError) {
             // Drops old lines, and one that was cut off, so that the next crash has a line of its own.
             if Files.exists(path) || !history.text.isEmpty { try Files.write(Array(history.text.utf8), to: path) }
-            if earlier != nil { try Files.remove(earlierPath) }
         } catch { logger.warning("\(error)") }
         FatalSignals.recordCrashes(in: path)
         self.init(

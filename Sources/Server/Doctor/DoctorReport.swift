@@ -37,6 +37,7 @@ package struct DoctorReport: Sendable {
         }
         findings += cluster.encryptionFindings.merged.map { (check: "encryption", finding: $0) }
         findings += cluster.controllerFindings.merged.map { (check: "controllers", finding: $0) }
+        findings += cluster.strategyFindings.map { (check: "strategy", finding: $0) }
         findings += (cluster.networkFindings + cluster.nodes.networkFindings).merged.map {
             (check: "network", finding: $0)
         }

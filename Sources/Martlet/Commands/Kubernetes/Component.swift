@@ -61,11 +61,11 @@ final class Component: Sendable {
 
     /// Does the work until the program is told to end.
     func run(
-        metrics: @escaping @Sendable () -> [MetricFamily], _ work: @escaping @Sendable (CrashGuard?) async -> Void
+        metrics: @escaping @Sendable () -> [MetricFamily], _ work: @escaping @Sendable () async -> Void
     ) async throws {
         let signals = Signals()
         let crashGuard: CrashGuard? = flags.crashHistoryFile.map {
-            CrashGuard(path: $0, earlierPath: "\($0).strategies-in-use", client: client, time: time)
+            CrashGuard(path: $0, client: client, time: time)
         }
         let certificates = CertificateMonitor(flags: Martlet.flags.withLock { $0 }, nowSeconds: time.now.seconds)
         let monitoring = Task { await certificates.run(time) }
@@ -74,8 +74,8 @@ final class Component: Sendable {
             metrics() + leaderFamilies + certificates.families + (crashGuard?.families ?? [])
         }
         let working = Task {
-            guard let crashGuard else { return await lead { await work(nil) } }
-            await crashGuard.protect { await lead { await work(crashGuard) } }
+            guard let crashGuard else { return await lead(work) }
+            await crashGuard.protect { await lead(work) }
         }
         await signals.wait()
         working.cancel()

@@ -39,7 +39,7 @@ struct ControllerManagerProgram: AsyncParsableCommand {
             let component = try Component(Self.name, component, port: securePort)
             let settings = try settings(component.features)
             let accounts = useServiceAccountCredentials ? AccountClients(component: component) : nil
-            try await component.run(metrics: { settings.workQueues.families + settings.metrics.families }) { _ in
+            try await component.run(metrics: { settings.workQueues.families + settings.metrics.families }) {
                 await ControllerSet(
                     clients: { accounts?.client($0) ?? component.client }, time: component.time,
                     logger: Logger(label: "controllers"), settings: settings

@@ -51,10 +51,10 @@ struct SchedulerProgram: AsyncParsableCommand {
                 throw SettingError(
                     "--strategy", "names no library in \(plugins): install it there, or set --plugin-dir")
             }
-            try await component.run(metrics: { metrics.families }) { crashes in
+            try await component.run(metrics: { metrics.families }) {
                 await Scheduler(
                     client: component.client, time: component.time, configuration: configuration, placesGroups: false,
-                    pluginDirectory: plugins, worker: .martlet(), crashes: crashes, companion: policyRebalancing,
+                    pluginDirectory: plugins, worker: .martlet(), companion: policyRebalancing,
                     logger: Logger(label: "scheduler"), metrics: metrics
                 ).run()
             }

@@ -42,6 +42,9 @@ extension SchedulerCommand {
             let report = trial.run()
             let second = report.failure == nil ? trial.run() : report
             if let failure = second.failure { throw CommandError(failure.reason) }
+            if let failure = trial.failureWithLabels() {
+                throw CommandError("if its labels have the value \"true\" or \"1\", \(failure.reason)")
+            }
             if report.placesNothing { throw CommandError(PluginRefusal.placesNothing(id).reason) }
             guard second.nodes == report.nodes else {
                 throw CommandError(

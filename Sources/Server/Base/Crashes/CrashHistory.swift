@@ -39,25 +39,27 @@ package struct CrashHistory: Equatable, Sendable {
 
     /// Oldest first.
     package private(set) var crashes: [Crash] = []
-    package var libraries: LibraryExits = LibraryExits()
     /// The number of lines that were not understood.
     package private(set) var damagedCount: Int = 0
 
     /// Parses the lines of ``text``.
     package init(_ text: String = "", nowSeconds: Int64 = 0) {
-        let lines = libraries.read(text.split(separator: "\n"), nowSeconds: nowSeconds)
+        // Earlier versions also recorded the libraries of strategies.
+        let lines = text.split(separator: "\n").filter { !["ended", "in-use"].contains($0.prefix { $0 != " " }) }
         let parsed: [Crash?] = lines.suffix(Self.crashesMax).map(Crash.init(line:))
         damagedCount = parsed.count { $0 == nil }
         crashes = parsed.compactMap { $0 }.filter { $0.seconds > nowSeconds - Self.keptSeconds }
     }
 
-    package var text: String { libraries.text + crashes.map(\.line).joined() }
+    package var text: String { crashes.map(\.line).joined() }
 
-    /// Returns the widest scope that is skipped and contains `activity`. A strategy's crashes do not count, since the
-    /// scheduler replaces the strategy.
+    /// Returns the widest scope that is skipped and contains `activity`. A crash in an included strategy counts
+    /// against the pod that it was called for.
     package func skippedScope(of activity: Activity) -> Scope? {
-        let all: [Crash] = crashes.filter {
-            $0.activity.component == activity.component && $0.activity.strategy.isEmpty
+        let all = crashes.filter { $0.activity.component == activity.component }.map { crash in
+            var crash = crash
+            crash.activity.strategy = ""
+            return crash
         }
         let own: [Activity] = all.filter { !$0.isSuspicion }.map(\.activity)
         if own.count >= Scope.component.crashesMax { return .component }

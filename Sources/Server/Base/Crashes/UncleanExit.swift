@@ -27,14 +27,8 @@ package struct UncleanExit: Sendable {
             case .machineRestart: "ended when the machine stopped, so its record of work in progress may be outdated"
             case .kill: "was killed"
             }
-        let wasIdle = work.count == libraries.count
-        return ["the previous process \(how)" + (wasIdle ? "; no request or object was in progress" : "")]
+        return ["the previous process \(how)" + (work.isEmpty ? "; no request or object was in progress" : "")]
             + work.map { "in progress when the previous process ended: \($0)" }
-    }
-
-    /// The SHA-256 of the strategies' libraries that were loaded.
-    package var libraries: Set<String> {
-        Set(work.compactMap { if case .library(let sha256) = $0 { sha256 } else { nil } })
     }
 
     /// The objects that may have exhausted the memory.
@@ -47,7 +41,6 @@ package struct UncleanExit: Sendable {
         var isAfterRequest: Bool = false
         for entry in work {
             switch entry {
-            case .library: break
             case .request: isAfterRequest = true
             case .component(var activity) where !activity.strategy.isEmpty:
                 activity.strategy = ""

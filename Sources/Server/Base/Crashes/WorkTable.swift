@@ -8,14 +8,11 @@ import Synchronization
     package enum Work: Equatable, Sendable, CustomStringConvertible {
         case component(Activity)
         case request(RequestActivity)
-        /// A strategy's library is loaded.
-        case library(sha256: String)
 
         package var description: String {
             switch self {
             case .component(let activity): activity.description
             case .request(let request): StringSink.text { request.describe(to: &$0) }
-            case .library(let sha256): "the strategy library with SHA-256 \(sha256)"
             }
         }
     }
@@ -57,7 +54,7 @@ import Synchronization
         }
     }
 
-    fileprivate enum Tag: UInt8 { case free, component, request, library }
+    fileprivate enum Tag: UInt8 { case free, component, request }
 
     private struct State {
         /// Offsets of slots. The last freed slot is used first, so that few pages are ever written.
@@ -69,8 +66,6 @@ import Synchronization
     private static let slotCount: Int = 1024
     /// Requests cannot take the last slots.
     private static let slotsForComponents: Int = 256
-    /// Nor can components.
-    private static let slotsForLibraries: Int = 8
     private static let slotBytes: Int = 512
     private static let textsOffset: Int = 9
     private static let installed: Mutex<WorkTable?> = Mutex(nil)
@@ -89,7 +84,7 @@ import Synchronization
 
     /// Returns nil if the table is full, and for a component as a whole, which runs all the time.
     package func begin(_ activity: Activity) -> Slot? {
-        guard !activity.name.isEmpty || !activity.strategy.isEmpty, var slot = take(leaving: Self.slotsForLibraries)
+        guard !activity.name.isEmpty || !activity.strategy.isEmpty, var slot = take(leaving: 0)
         else { return nil }
         slot.append(activity.component)
         slot.append(activity.strategy)
@@ -111,14 +106,6 @@ import Synchronization
         slot.append(request.namespace)
         slot.append(request.name, bytesMax: 255)
         slot.publish(.request)
-        return slot
-    }
-
-    /// Returns nil if the table is full.
-    package func begin(library sha256: String) -> Slot? {
-        guard var slot = take(leaving: 0) else { return nil }
-        slot.append(sha256)
-        slot.publish(.library)
         return slot
     }
 
@@ -160,7 +147,6 @@ import Synchronization
                 RequestActivity(
                     verb: next(), user: next(), group: next(), resource: next(), subresource: next(), namespace: next(),
                     name: next()))
-        case .library: return .library(sha256: next())
         case .free, nil: return nil
         }
     }

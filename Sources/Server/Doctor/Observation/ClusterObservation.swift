@@ -1,3 +1,5 @@
+import Wire
+
 /// Everything that the checks know about a cluster.
 struct ClusterObservation: Sendable {
     /// Seconds since 1970.
@@ -8,6 +10,8 @@ struct ClusterObservation: Sendable {
     /// that could not be listed.
     var webhookConfigurations: [String: [String: String]] = [:]
     var nodes: NodeSurvey = NodeSurvey()
+    /// Nil if they could not be listed.
+    var schedulingPolicies: [Value]? = []
     /// Nil if the server cannot be reached or denies access, which other findings say.
     var leftovers: Leftovers?
 

@@ -37,7 +37,10 @@ package struct ClusterSurvey: Sendable {
         if cluster.measured.contains(where: { $0.metrics[ClusterObservation.webhookFailures] != nil }) {
             cluster.webhookConfigurations = await webhookConfigurations(client)
         }
-        if entry.metrics != nil { cluster.nodes = await NodeSurvey(client) }
+        if entry.metrics != nil {
+            cluster.nodes = await NodeSurvey(client)
+            cluster.schedulingPolicies = await client.list("/apis/scheduling.martlet.dev/v1/schedulingpolicies")
+        }
         if entry.status != nil || entry.metrics != nil { cluster.leftovers = await client.leftovers() }
         await client.http.shutdown()
         return DoctorReport(cluster)

@@ -84,7 +84,6 @@ final class EngineDriver {
 
     private var engine: SchedulerEngine
     private let host: PluginHost
-    private let crashes: CrashGuard?
     private let time: any TimeSource
     private let metrics: SchedulerMetrics
     /// The last request of the policy, to avoid loading the same strategies again.
@@ -101,6 +100,7 @@ final class EngineDriver {
     private var generation = 0
     private var refusal: PluginRefusal?
     private var shadowRefusal: PluginRefusal?
+    private var retry = StrategyRetry()
     private var members: [MemberLibraries] = []
     private var reported: PolicyStatus?
     private var reportedAt = Duration.zero
@@ -114,10 +114,11 @@ final class EngineDriver {
 
     /// - Parameter calls: Shows other threads whether a call has not returned.
     init(
-        time: any TimeSource, profiles: [String: SchedulerProfile], placesGroups: Bool, crashes: CrashGuard?,
+        time: any TimeSource, profiles: [String: SchedulerProfile], placesGroups: Bool,
         calls: StrategyCalls, metrics: SchedulerMetrics
     ) {
-        (self.time, self.crashes, self.metrics) = (time, crashes, metrics)
+        self.time = time
+        self.metrics = metrics
         host = PluginHost(
             calls: calls, clock: { time.uptime }, wallSeconds: { time.now.seconds })
         engine = SchedulerEngine(
@@ -156,6 +157,7 @@ final class EngineDriver {
         }
         promoteShadow(&output, now: now)
         output.report = changedPolicyStatus(&output, now: now)
+        retryStrategies(&output, now: now)
         output.counts = engine.counts
         metrics.setUnschedulable(unschedulable.counts)
         return output
@@ -227,9 +229,30 @@ extension EngineDriver {
             awaited.insert(.shadow)
         }
         requested = wanted
-        let needsTrial: Bool = isChosenAnew && awaited.contains(.active) && PluginLoader.needsTrial(wanted.strategy)
+        retry = StrategyRetry()
+        return request(for: wanted, withTrial: isChosenAnew)
+    }
+
+    private func request(for wanted: RequestedStrategies, withTrial: Bool) -> StrategyPreparation.Request {
+        let ids = awaited.map { $0 == .active ? wanted.strategy : wanted.shadow }.filter { !$0.isEmpty }
+        let needsTrial = withTrial && ids.contains(where: PluginLoader.needsTrial)
         return StrategyPreparation.Request(
-            requested: wanted, roles: awaited, isChosenAnew: isChosenAnew, cluster: needsTrial ? engine.contents : nil)
+            requested: wanted, roles: awaited, cluster: needsTrial ? engine.contents : nil)
+    }
+
+    /// Loads what is not in use again, with a growing pause. A shadow that has failed in a comparison stays off, since
+    /// it could otherwise be promoted between two of its faults.
+    private func retryStrategies(_ output: inout Output, now: Duration) {
+        guard let requested, !isPreparing else { return }
+        var unused: Set<StrategyCalls.Role> = []
+        if refusal != nil || host.failure != nil { unused.insert(.active) }
+        if shadowRefusal != nil { unused.insert(.shadow) }
+        guard !unused.isEmpty else { return }
+        let dueAt = retry.next(afterFailureAt: now)
+        guard now >= dueAt else { return output.wake(at: dueAt) }
+        retry.recordAttempt(now: now)
+        awaited = unused
+        output.request = request(for: requested, withTrial: true)
     }
 
     /// Uses strategies from the next decision on.
@@ -290,7 +313,7 @@ extension EngineDriver {
             return nil
         }
         (reported, reportedAt) = (report, now)
-        crashes?.setLibrariesInUse(host.librariesInProcess)
+        metrics.setUnusedStrategies((active: report.refusal != nil, shadow: report.shadowRefusal != nil))
         return report
     }
 }

@@ -20,7 +20,6 @@ public final class Scheduler: Sendable {
     private let members: MemberLibraries.Lister?
     private let revisionAge: RevisionAge
     private let companion: SchedulerCompanion?
-    private let crashes: CrashGuard?
     private let logger: Logger
     private let metrics: SchedulerMetrics
 
@@ -29,13 +28,12 @@ public final class Scheduler: Sendable {
     ///   - placesGroups: Whether the pods of a PodGroup are placed together. The API must have PodGroups.
     ///   - pluginDirectory: Directory of the strategies' libraries.
     ///   - worker: Runs strategies that did not come with Martlet; nil to run them in this process.
-    ///   - crashes: Blocks strategies that were in use at unclean exits.
     ///   - members: For the policy's status; nil outside of a control plane.
     ///   - revisionAge: Lets probations continue that have begun under another leader.
     ///   - companion: Moves pods as the policy asks.
     package init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration = SchedulerConfiguration(),
-        placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil, crashes: CrashGuard? = nil,
+        placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil,
         members: MemberLibraries.Lister? = nil, revisionAge: @escaping RevisionAge = { _ in .zero },
         companion: SchedulerCompanion? = nil, logger: Logger, metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
@@ -46,7 +44,6 @@ public final class Scheduler: Sendable {
                 "settings of the scheduler without an effect here",
                 metadata: ["settings": "\(configuration.unusedSettings.joined(separator: ", "))"])
         }
-        self.crashes = crashes
         self.members = members
         self.revisionAge = revisionAge
         self.companion = companion
@@ -62,12 +59,11 @@ public final class Scheduler: Sendable {
         repeat {
             let session = SchedulingSession(
                 client: client, time: time, configuration: configuration, placesGroups: placesGroups, plugins: plugins,
-                crashes: crashes, hung: hung, members: members, revisionAge: revisionAge, companion: companion,
+                hung: hung, members: members, revisionAge: revisionAge, companion: companion,
                 logger: logger,
                 metrics: metrics)
             hung = await session.run()
         } while hung != nil && !Task.isCancelled
-        crashes?.setLibrariesInUse([])
     }
 }
 

@@ -37,6 +37,7 @@ public final class SchedulerMetrics: Sendable {
     /// Counts pods as if they were seconds.
     private let victims = HistogramRecorder(Buckets(seconds: "1 2 4 8 16 32 64"))
     private let pending = Mutex<SchedulerEngine.Counts?>(nil)
+    private let unusedStrategies: Mutex<(active: Bool, shadow: Bool)?> = Mutex(nil)
     private let unschedulable = Mutex<[UnschedulablePods.Reason: Int]>([:])
 
     /// A step in which Kubernetes runs plugins.
@@ -94,6 +95,9 @@ public final class SchedulerMetrics: Sendable {
 
     /// - Parameter counts: nil if this member does not schedule.
     func setPending(_ counts: SchedulerEngine.Counts?) { pending.withLock { $0 = counts } }
+
+    /// - Parameter unused: Nil if this process does not schedule.
+    func setUnusedStrategies(_ unused: (active: Bool, shadow: Bool)?) { unusedStrategies.withLock { $0 = unused } }
 
     func setUnschedulable(_ counts: [UnschedulablePods.Reason: Int]) { unschedulable.withLock { $0 = counts } }
 
@@ -164,6 +168,9 @@ public final class SchedulerMetrics: Sendable {
             MetricFamily(
                 "scheduler_pending_pods", .gauge, "Pods without a node, by the queue in which they wait.", pendingPods),
             MetricFamily(
+                "martlet_scheduler_strategy_unused", .gauge,
+                "Whether the strategy or the shadow of the SchedulingPolicy was rejected or has failed.", unused),
+            MetricFamily(
                 "scheduler_unschedulable_pods", .gauge,
                 "Pods that found no node at their last attempt, by each plugin that is a reason.", reasons),
             MetricFamily(
@@ -202,6 +209,13 @@ public final class SchedulerMetrics: Sendable {
 
     private static func groupLabels(_ group: [String]) -> HistogramTable<[String]>.Labels {
         [(name: "result", value: group[0]), (name: "profile", value: group[1])]
+    }
+
+    private var unused: [MetricFamily.Sample] {
+        guard let unused = unusedStrategies.withLock({ $0 }) else { return [] }
+        return [("active", unused.active), ("shadow", unused.shadow)].map {
+            MetricFamily.Sample([(name: "role", value: $0)], .integer($1 ? 1 : 0))
+        }
     }
 
     private var pendingPods: [MetricFamily.Sample] {

@@ -34,7 +34,7 @@ final class SchedulingSession: Sendable {
     /// - Parameter hung: A strategy that did not return in an earlier session.
     init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
-        plugins: PluginLoader, crashes: CrashGuard?, hung: EngineDriver.HungStrategy?,
+        plugins: PluginLoader, hung: EngineDriver.HungStrategy?,
         members: MemberLibraries.Lister?, revisionAge: @escaping RevisionAge, companion: SchedulerCompanion?,
         logger: Logger, metrics: SchedulerMetrics
     ) {
@@ -49,7 +49,7 @@ final class SchedulingSession: Sendable {
             events: ProfileEvents(client: client, profiles: profiles.keys, time: time, logger: logger),
             extenders: Extenders(configuration.rules.extenders, client: client, time: time, logger: logger),
             time: time, logger: logger)
-        preparation = StrategyPreparation(plugins: plugins, crashes: crashes, time: time, hung: hung)
+        preparation = StrategyPreparation(plugins: plugins, time: time, hung: hung)
         self.companion = companion
         link = SchedulerLink(
             engine: rebalancing, strategies: SimulatedStrategies(plugins: plugins, time: time),
@@ -58,7 +58,7 @@ final class SchedulingSession: Sendable {
         self.calls = calls
         thread = WatchedThread {
             EngineDriver(
-                time: time, profiles: profiles, placesGroups: placesGroups, crashes: crashes, calls: calls,
+                time: time, profiles: profiles, placesGroups: placesGroups, calls: calls,
                 metrics: metrics)
         }
     }
@@ -70,6 +70,7 @@ final class SchedulingSession: Sendable {
         defer {
             thread.end()
             metrics.setPending(nil)
+            metrics.setUnusedStrategies(nil)
             metrics.setUnschedulable([:])
         }
         // Notifications are merged: one is enough for any number of changes.

@@ -36,14 +36,11 @@ struct StrategyPreparation: Sendable {
         var requested: RequestedStrategies
         /// Those whose selection has changed. The file of the other may have been replaced by a version that nobody chose.
         var roles: Set<StrategyCalls.Role>
-        /// Whether a user has chosen the strategies since the start.
-        var isChosenAnew: Bool
-        /// The cluster on which the strategy is tried; nil if it needs no trial.
+        /// The cluster on which the strategies are tried; nil if they need no trial.
         var cluster: ClusterContents?
     }
 
     let plugins: PluginLoader
-    let crashes: CrashGuard?
     let time: any TimeSource
     /// A strategy that did not return in an earlier session.
     let hung: EngineDriver.HungStrategy?
@@ -68,20 +65,13 @@ struct StrategyPreparation: Sendable {
         let calls = StrategyCalls()
         let thread = WatchedThread { [plugins] in plugins }
         defer { thread.end() }
-        let result = await thread.perform { [crashes, time] plugins -> Result<any PluginStrategy, PluginRefusal> in
+        let result = await thread.perform { [time] plugins -> Result<any PluginStrategy, PluginRefusal> in
             defer { calls.end() }
-            func prepare(_ sha256: String) throws(PluginRefusal) {
-                guard crashes?.beginUse(ofLibrary: sha256, isChosenAnew: request.isChosenAnew) != false else {
-                    throw PluginRefusal(
-                        id: id, "was in use when the server ended unexpectedly twice within ten minutes", role)
-                }
-                calls.begin(role)
-            }
             do throws(PluginRefusal) {
-                if role == .active, request.isChosenAnew {
-                    try plugins.tryContained(id, config: config, on: request.cluster) { time.uptime }
+                if let cluster = request.cluster {
+                    try plugins.tryContained(id, config: config, on: cluster) { time.uptime }
                 }
-                return .success(try plugins.loadContained(id, config: config, prepare: prepare))
+                return .success(try plugins.loadContained(id, config: config) { _ in calls.begin(role) })
             } catch { return .failure(error) }
         } unless: { [time] in
             await HangDetector.detects(calls, time)

@@ -28,7 +28,7 @@ extension PluginRefusal {
         PluginRefusal(
             id: id,
             reason: "strategy \(id) does not answer while it is loaded, so it is not used; "
-                + "choose another strategy, or mend its library and choose it again")
+                + "choose another strategy, or install a library that works")
     }
 
     /// Adds the consequence of the problem and what the operator can do about it.
@@ -36,7 +36,7 @@ extension PluginRefusal {
         self.init(
             id: id,
             reason: "strategy \(id) \(problem), so \(role.consequence); "
-                + "choose another strategy, or mend its library and choose it again")
+                + "choose another strategy, or install a library that works")
     }
 
     /// A strategy that is not loaded because too many others did not return.

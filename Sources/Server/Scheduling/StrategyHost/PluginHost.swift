@@ -117,11 +117,6 @@ extension PluginHost {
         }
     }
 
-    /// The SHA-256 of the libraries in use that could crash this process.
-    public var librariesInProcess: Set<String> {
-        Set([strategy, shadowStrategy].compactMap { $0?.isContained == false ? $0?.sha256 : nil })
-    }
-
     private func restart() {
         epoch += 1
         active = Active(
@@ -180,11 +175,7 @@ extension PluginHost {
         guard let strategy else { return false }
         let start = clock()
         let isSuccess = call(strategy, .active) { Self.withLabels(of: strategy, in: input, strategy.score) }
-        let isInRange = unsafe clamp(input.scores, input)
-        guard
-            let problem = problem(isSuccess, of: strategy, since: start)
-                ?? (isInRange ? nil : "gives scores that are not between 0 and \(MARTLET_SCORE_MAX)")
-        else {
+        guard let problem = unsafe check(input.scores, isSuccess, of: strategy, input, since: start) else {
             failures.recordSuccess()
             return true
         }
@@ -250,7 +241,7 @@ extension PluginHost {
                 unsafe shadowStrategy.score($0, into: shadowScores.base, notes: shadowNotes.base)
             }
         }
-        if let problem = problem(isSuccess, of: shadowStrategy, since: start) {
+        if let problem = unsafe check(shadowScores.base, isSuccess, of: shadowStrategy, input, since: start) {
             shadow?.faultlessSinceSeconds = wallSeconds()
             guard shadowFailures.add() >= Self.failuresMax || shadowStrategy.fault != nil else { return }
             let id = shadowStrategy.id
@@ -276,7 +267,6 @@ extension PluginHost {
         let scores = unsafe shadowScores.base
         let own = unsafe StrategyInput(nodes: input.nodes, pod: input.pod, nodeCount: input.nodeCount, scores: scores)
         guard let added = AddedRules(to: own, reads: shadow.reads) else { return }
-        _ = unsafe clamp(scores, input)
         for node in 0..<input.nodeCount { unsafe scores[node] += added.score(of: node) }
     }
 
@@ -328,6 +318,16 @@ extension PluginHost {
         // Elapsed time would blame the strategy for a busy machine.
         guard let charged = strategy.chargedTime, charged > callDurationMax else { return nil }
         return "takes longer than \(callDurationMax) to answer"
+    }
+
+    /// Returns the problem of a call that scores nodes, whether it decides or not. Limits the scores to the valid range.
+    private func check(
+        _ scores: UnsafeMutablePointer<Int32>, _ isSuccess: Bool, of strategy: any PluginStrategy,
+        _ input: StrategyInput, since start: Duration
+    ) -> String? {
+        let isInRange = unsafe clamp(scores, input)
+        return problem(isSuccess, of: strategy, since: start)
+            ?? (isInRange ? nil : "gives scores that are not between 0 and \(MARTLET_SCORE_MAX)")
     }
 
     /// Limits scores to the valid range. - Returns: whether those of feasible nodes were valid.

@@ -68,7 +68,7 @@ public struct PluginLoader: Sendable {
             throw PluginRefusal(
                 id: id,
                 reason: "strategy \(id) \(fault) when it is tried, so it is not used; "
-                    + "choose another strategy, or fix its library and choose it again")
+                    + "choose another strategy, or install a library that works")
         }
         // It may be made for nodes or pods that only one of the two clusters has.
         if report.placesNothing, placed ?? 0 == 0 { throw .placesNothing(id) }
@@ -90,10 +90,12 @@ public struct PluginLoader: Sendable {
         let path = path(of: id)
         guard unsafe access(path, F_OK) == 0 else {
             let known = available().joined(separator: ", ")
+            let others = Self.included.subtracting(available()).sorted().joined(separator: ", ")
+            let hint = others.isEmpty || Self.included.contains(id) ? "" : "; Martlet includes \(others)"
             throw PluginRefusal(
                 id: id,
                 reason: "there is no strategy \(id) in \(directory)"
-                    + (known.isEmpty ? ", which has none" : ", which has \(known)"))
+                    + (known.isEmpty ? ", which has none" : ", which has \(known)") + hint)
         }
         return try PluginFile(path: path, id: id)
     }

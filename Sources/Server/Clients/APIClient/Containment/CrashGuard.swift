@@ -32,8 +32,6 @@ package final class CrashGuard: Sendable {
         var history: CrashHistory
         /// By the activity without the fields that its scope ignores.
         var skips: [Activity: Skip] = [:]
-        /// The entries of the libraries in use, by SHA-256.
-        var libraries: [String: WorkTable.Slot] = [:]
     }
 
     /// Nil if nothing has crashed recently.
@@ -92,28 +90,6 @@ package final class CrashGuard: Sendable {
     package static func forget(_ activity: Activity) {
         guard let current else { return }
         current.state.withLock { if $0.skips[activity]?.scope == .object { current.forgive(activity, &$0) } }
-    }
-
-    /// Records that a strategy's library is about to be loaded, or returns false if it is blocked.
-    ///
-    /// - Parameter isChosenAnew: Whether a user has just selected it, which ends a block.
-    package func beginUse(ofLibrary sha256: String, isChosenAnew: Bool) -> Bool {
-        state.withLock { state in
-            if isChosenAnew, state.history.libraries.forgive(sha256) { save(state.history) }
-            guard !state.history.libraries.isBlocked(sha256) else { return false }
-            if state.libraries[sha256] == nil { state.libraries[sha256] = WorkTable.shared?.begin(library: sha256) }
-            return true
-        }
-    }
-
-    /// Records that exactly these libraries are in use.
-    package func setLibrariesInUse(_ libraries: Set<String>) {
-        state.withLock { state in
-            for sha256 in libraries.symmetricDifference(state.libraries.keys) {
-                state.libraries.removeValue(forKey: sha256)?.end()
-                if libraries.contains(sha256) { state.libraries[sha256] = WorkTable.shared?.begin(library: sha256) }
-            }
-        }
     }
 
     private func admits(_ activity: Activity, in scope: CrashHistory.Scope, _ object: Message?) -> Bool {

@@ -12,8 +12,10 @@ extension TableLayout {
                 [
                     .name, .string("Strategy") { $0.subject.spec.strategy },
                     .string("Active") { $0.subject.status.active?.id ?? nothing },
+                    .string("Status") { $0.subject.state },
                     Column.string("Shadow") { $0.subject.spec.shadow.or(nothing) }.wide,
                     Column.string("Rebalance") { $0.subject.status.rebalance?.phase ?? "Off" }.wide, .age,
+                    Column.string("Message") { $0.subject.problem?.message ?? nothing }.wide,
                 ]),
             (
                 MartletSchedulingV1.PodPlacement.messageType,
@@ -93,5 +95,21 @@ extension MartletSchedulingV1.PodPlacement {
             $0.status.totalNodes = nodes
             $0.status.nodes = node.map { [$0] } ?? []
         }
+    }
+}
+
+extension MartletSchedulingV1.SchedulingPolicy {
+    /// The condition that says why its strategy, or else its shadow, is not in use.
+    fileprivate var problem: MetaV1.Condition? {
+        ["Active", "ShadowActive"].compactMap { type in
+            status.conditions.first { $0.type == type && $0.status == "False" }
+        }.first
+    }
+
+    fileprivate var state: String {
+        guard status.observedGeneration == metadata.generation else { return "Pending" }
+        guard let problem else { return "InEffect" }
+        guard problem.type == "Active" else { return "ShadowRefused" }
+        return status.active?.id == "built-in" ? "Fallback" : "Refused"
     }
 }

@@ -82,6 +82,16 @@ public struct StrategyTrial {
         return report
     }
 
+    /// Returns why the built-in strategy takes over if nodes and pods have the labels that the strategy reads.
+    public func failureWithLabels() -> PluginRefusal? {
+        guard let keys = strategy?.labelKeys, keys != LabelKeys() else { return nil }
+        var scenario = TrialScenario(.services)
+        scenario.add(keys)
+        var report = Report()
+        _ = place(scenario, explains: false, &report)
+        return report.failure
+    }
+
     /// Schedules a sample of a real cluster's pods on its nodes, and returns how many get a node.
     public func run(on cluster: ClusterContents) -> Int {
         var simulation = PlacementSimulation(of: cluster.withSampleWaiting(), strategy: host())

@@ -53,6 +53,18 @@ struct TrialScenario {
         }
     }
 
+    /// Gives two thirds of the nodes and the workloads the labels that a strategy reads.
+    mutating func add(_ keys: LabelKeys) {
+        func labeled(_ labels: Labels, _ keys: [String], _ number: Int) -> Labels {
+            guard let value = [nil, "true", "1"][number % 3] else { return labels }
+            return Labels(keys.map { (key: $0, value: value) } + labels.sorted.map { (key: $0.key, value: $0.value) })
+        }
+        for index in nodes.indices { nodes[index].labels = labeled(nodes[index].labels, keys.ofNodes, index / 2) }
+        for index in arrivals.indices {
+            arrivals[index].pod.labels = labeled(arrivals[index].pod.labels, keys.ofPods, index / 3)
+        }
+    }
+
     // MARK: GPUs
 
     /// Cores, GiB of memory, number of GPUs, and the percentage of each that a shared pod requests.
