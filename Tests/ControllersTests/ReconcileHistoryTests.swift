@@ -52,7 +52,7 @@ private struct ReconcileScript {
         let others = Duration.milliseconds(line.int("others") ?? 0)
         let progress: Int = line.says("progresses") ? count : 0
         let result: Result<Duration?, APIError> = error.map { .failure($0) } ?? .success(results.expiry)
-        let next: NextReconcile = history.next(
+        let next = history.next(
             after: results, result, now: now, extendSharedPause: { [now] in now + others + $0 }, progress: { progress })
         return describe(next, results)
     }

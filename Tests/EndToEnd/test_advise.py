@@ -97,7 +97,7 @@ def reader(cluster: MixedCluster) -> Kubectl:
 
 def test_a_read_only_user_sees_savings_reasons_and_pending_pods(cluster: MixedCluster) -> None:
     text = output(cluster, "--kubeconfig=reader.conf", "--price=small=0.5", "--price=gpu=4", "--allow=SingleReplicas")
-    assert "2 moves would free 2 of 5 nodes in use" in text
+    assert "would free 2 of 5 nodes in use, with 2 moves" in text
     rows = [" ".join(line.split()) for line in text.splitlines()]
     assert "cost 9.50 5.00 5.00 5.00" in rows
     assert "GPUs 8 4 4 4" in rows

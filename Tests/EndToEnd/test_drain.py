@@ -375,8 +375,11 @@ def test_a_replacement_keeps_a_label_from_admission(site: Site, condition: str) 
             site.must("POST", f"{admission}/{resource}", {"metadata": {"name": "zone"}, "spec": spec})
             stack.callback(site.must, "DELETE", f"{admission}/{resource}/zone")
         done = site.martlet("drain", eventually(labeled_pod)["spec"]["nodeName"], "--yes", "--probation=0s")
-    assert done.returncode == 0 and "would lack the label zone" in done.stdout, done.stdout
-    assert [pod["metadata"]["labels"].get("zone") for pod in site.pods()] == ["restricted"]
+        site.run("other", "100m", kind="deployments")
+        # Unlike a drain, a rebalancing would create the replacement itself.
+        plan = site.martlet("rebalance", "--dry-run", "--no-survive-node-loss").stdout
+    assert done.returncode == 0 and "would lack the label zone" in plan, done.stdout + plan
+    assert [pod["metadata"]["labels"].get("zone") for pod in site.pods()] == ["restricted"] * 2
 
 
 def test_balancing_spreads_replicas_over_zones_again(site: Site) -> None:

@@ -105,6 +105,6 @@ def test_advice_for_a_dump_begins_with_its_gaps_and_has_remedies(plane, plugins)
     dump = Kubectl(plane)("get", kinds, "-o", "json")
     text = advise(plugins, "--from=-", "--max-usage-percent=100", stdin=dump).stdout
     assert text.startswith("The input may be partial\n  All pods are in the namespace default.")
-    assert "No node can be freed today.\nWith the remedies below, 2 of 4 nodes could be freed." in text
+    assert "would free no node.\nWith the remedies below, 2 of 4 nodes could be freed." in text
     assert "default/a\n    On 1 node, a pod has local data in emptyDir tmp. The remedy frees 1 node." in text
     assert "safe-to-evict-local-volumes=tmp, or use --allow EmptyDir" in text

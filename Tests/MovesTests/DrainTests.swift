@@ -17,16 +17,14 @@ struct DrainTests {
         command.result?.pods.filter { !$0.hasLeft }.map(\.reason) ?? []
     }
 
-    @Test("lets the ReplicaSet surge if a pod may not name its node, and says so in the plan", arguments: [1, 4])
+    @Test("creates no pod with a node, and shows the target as a forecast", arguments: [1, 4])
     func withoutNodeNames(replicas: Int) async throws {
         let world = try await RebalancingWorld.even(nodes: 2, workloads: 1, replicas: replicas)
         world.forbidsNodeNames = true
         let command = drain(world)
         try await finish(world)
         #expect(command.hasSucceeded && world.evictions == (replicas + 1) / 2)
-        #expect(
-            command.plan?.pods.allSatisfy { $0.way == .surge && $0.to.isEmpty && $0.reason.contains("nodeName") }
-                == true)
+        #expect(command.plan?.pods.allSatisfy { $0.method == .surge && !["", $0.from].contains($0.to) } == true)
     }
 
     @Test("lets the ReplicaSet surge if the other pods have the lowest deletion cost")
@@ -76,7 +74,8 @@ struct DrainTests {
                 try await world.run(seconds: 8)
             }
             world.faultsPermille = 0
-            #expect(world.workloads.flatMap(\.lostPods) == [], "seed \(seed)")
+            #expect(
+                world.workloads.flatMap(\.lostPods) == world.workloads.flatMap(\.lostToUnseenEvictions), "seed \(seed)")
             for workload in world.workloads { (workload.hasFailingImage, workload.hasFullQuota) = (false, false) }
             try await world.run(seconds: 900) { $0.commands.allSatisfy { $0.result != nil } }
             let last = world.startCommand(draining: ["n0", "n1"])
@@ -112,7 +111,7 @@ struct DrainTests {
         try await world.run(seconds: 5)
         let command = world.startCommand(draining: ["n1"])
         try await world.run(seconds: 300) { _ in command.result != nil }
-        #expect(command.plan?.pods.count { $0.way == .surge } == 2)
+        #expect(command.plan?.pods.count { $0.method == .surge } == 2)
         // Their replacements cannot start either.
         #expect(command.hasSucceeded && workload.availablePods(now: world.now).count == 4)
     }
@@ -128,7 +127,7 @@ struct DrainTests {
         workload.injectsInDryRuns = failsAfterDryRun
         let command = drain(world)
         try await finish(world)
-        #expect(command.plan?.pods.map(\.way) == [failsAfterDryRun ? .surge : .stay])
+        #expect(command.plan?.pods.map(\.method) == [failsAfterDryRun ? .surge : .stay])
         #expect(staying(command).map { $0.contains("lack") && $0.contains("the container proxy") } == [true])
         #expect(workload.pods.map(\.metadata.uid) == [old.metadata.uid])
     }
@@ -186,9 +185,9 @@ struct DrainTests {
     }
 
     @Test("takes a Service's last endpoint only if the plan has listed it", arguments: 0...2, [false, true])
-    func primary(way: Int, isListed: Bool) async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3, surges: way < 2)
-        world.forbidsNodeNames = way == 1
+    func primary(method: Int, isListed: Bool) async throws {
+        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3, surges: method < 2)
+        world.forbidsNodeNames = method == 1
         world.services[PodName("default", "primary")] = ["role": "primary"]
         let name = world.workloads[0].pods[0].metadata.name
         func promote() { world.workloads[0].change(pod: name) { $0.metadata.labels["role"] = "primary" } }
@@ -234,8 +233,8 @@ struct DrainTests {
             options: PlanOptions(), owners: ["db": OwnerDescription(replicas: replicas)], nowSeconds: 0)
         let move = PodMove(pod: PodName("default", "db-0"), uid: "0", from: "a", to: "")
         var pods = UnplacedPods()
-        let way = pods.way(of: LeavingPod(move, after: [:], in: engine, conditions), nil, accepted: [])
+        let method = pods.decision(for: LeavingPod(move, after: [:], in: engine, conditions), nil, accepted: [])
         let needed = "an eviction would leave \(ready - 1) of \(replicas) pods ready, which may cause downtime"
-        #expect(way == readyMin.map { .eviction(readyMin: $0) } ?? .needed(needed))
+        #expect(method == readyMin.map { .eviction(readyMin: $0) } ?? .needed(needed))
     }
 }

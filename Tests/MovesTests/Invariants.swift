@@ -11,7 +11,7 @@ extension RebalanceProgress {
         #expect(Set(moves.map(\.uid)).count == moves.count, "a pod has two moves")
         #expect(!running.contains { $0.phase == .reserved }, "a move has sent no request")
         #expect(running.allSatisfy { $0.move.surges == ($0.lease != nil) }, "a move is in a phase of the other way")
-        #expect(running.allSatisfy { $0.move.hasTarget == ($0.detachment == nil) }, "a move follows the wrong pod")
+        #expect(running.allSatisfy { $0.move.hasTarget == ($0.replicaSetSurge == nil) }, "a move follows the wrong pod")
         #expect(!waiting.contains(where: moves.contains), "a move both waits and runs")
         #expect(consolidation.planned.allSatisfy { !$0.isDrain } && drain.moves.allSatisfy(\.isDrain))
         let evicted = running.filter { $0.surge == nil }.map(\.owner)

@@ -37,6 +37,10 @@ final class ModelAPI: APIClient, @unchecked Sendable {
 
     /// Understands the values of labels, and the name of a node.
     func list(_ address: ResourceAddress, _ options: ListOptions) -> ObjectList {
+        if address.resource.name == "resourcequotas" {
+            let quotas = world.workloads.filter(\.hasFullQuota).map { _ in StoredObject(CoreV1.ResourceQuota().tree) }
+            return ObjectList(items: quotas, resourceVersion: ResourceVersion(1))
+        }
         let selection: Selection = options.selection
         let labels: [String] = selection.labels.split(separator: ",").map(String.init)
         let pods: [CoreV1.Pod] = world.workloads.flatMap(\.pods).filter { pod in

@@ -16,6 +16,8 @@ final class ModelWorkload {
     var podChanges: [(name: String, pod: CoreV1.Pod?)] = []
     /// Ready pods that were deleted although their set needed them.
     private(set) var lostPods: [String] = []
+    /// Those that a scale-down has deleted before its controller saw an eviction. No client can prevent that.
+    private(set) var lostToUnseenEvictions: [String] = []
     /// The number of pods that the ReplicaSet controller deleted at the end of a surge.
     private(set) var retiredPods = 0
     /// Pods that are created from now on restart after this time.
@@ -182,6 +184,8 @@ final class ModelWorkload {
         let ready: Int = pods.count { $0.isActive && $0.isReady && $0.metadata.controllerReference?.uid == owner }
         let needed: Int = sets.first { $0.metadata.uid == owner }?.size ?? 0
         // An extra pod is not owed to the set, unless it is the only one that serves.
-        if pod.isReady, ready < (isExtra ? min(needed, 1) : needed) { lostPods.append(pod.metadata.name) }
+        guard pod.isReady, ready < (isExtra ? min(needed, 1) : needed) else { return }
+        lostPods.append(pod.metadata.name)
+        if stale != nil { lostToUnseenEvictions.append(pod.metadata.name) }
     }
 }

@@ -87,15 +87,15 @@ import Wire
         #expect(actions == example.expected)
     }
 
-    @Test(arguments: try Case.load("detachment")) func byTheReplicaSet(_ example: Case) throws {
+    @Test(arguments: try Case.load("replica-set-surge")) func byTheReplicaSet(_ example: Case) throws {
         let record = try #require(Moment("0 old=detached").pod("old").flatMap(ReplicaSetSurgeRecord.init(on:)))
-        var detachment = ReplicaSetSurge(record, startedAt: .zero)
+        var replicaSetSurge = ReplicaSetSurge(record, startedAt: .zero)
         let actions: [String] = example.given.map(Moment.init).map { line in
             let seen = ReplicaSetSurge.Observation(
-                old: line.pod("old", lease: detachment.lease.renewal(now: line.now)),
+                old: line.pod("old", lease: replicaSetSurge.lease.renewal(now: line.now)),
                 pods: line.pod("new").map { [$0] } ?? [], failedNodes: [], owner: line.owner, isSourceHealthy: true,
                 isWanted: line.isWanted, probation: .seconds(30))
-            return switch detachment.step(seen, now: line.now) {
+            return switch replicaSetSurge.step(seen, now: line.now) {
             case .wait: "wait"
             case .evict: "evict old"
             case .renew: "renew"

@@ -13,9 +13,9 @@ struct TimeoutTests {
         return try await RebalancingWorld(seed: seed, nodes: 3, [workload])
     }
 
-    @Test("surges as many pods at once as maxSurge allows, even in two runs", arguments: [1, 3, 9], [1, 2])
-    func parallel(maxSurge: Int, runs: Int) async throws {
-        let world = try await world(maxSurge: maxSurge)
+    @Test("surges one pod of a workload at a time, even in two runs", arguments: [1, 2])
+    func oneAtATime(runs: Int) async throws {
+        let world = try await world(maxSurge: 3)
         for _ in 0..<runs { world.startCommand(draining: ["n0"]) }
         var most = 0
         try await world.run(seconds: 200) { world in
@@ -23,10 +23,10 @@ struct TimeoutTests {
             return !world.isFullyAvailable || world.commands.allSatisfy { $0.result != nil }
         }
         try await finish(world)
-        #expect(most == 12 + min(maxSurge, 4) && world.removals == 4 && world.commands.allSatisfy { $0.hasSucceeded })
+        #expect(most == 13 && world.removals == 4 && world.commands.allSatisfy { $0.hasSucceeded })
     }
 
-    @Test("ends parallel surges after a kill at any write")
+    @Test("ends its surges after a kill at any write")
     func killed() async throws {
         for point in Seeds.points(from: 1) {
             let world = try await world(seed: UInt64(point), maxSurge: 3)
@@ -62,7 +62,17 @@ struct TimeoutTests {
         let world = try await RebalancingWorld.even(nodes: 1, workloads: 1, replicas: replicas)
         let command = world.startCommand(draining: ["n0"], timeout: 60)
         try await finish(world)
-        #expect(!command.hasSucceeded && world.removals == 0 && command.plan?.conditions.count == 1)
+        #expect(!command.hasSucceeded && world.removals == 0 && command.plan?.conditions.count == 2)
+    }
+
+    @Test("says that the timeout may be too short for the only replica, and then that it was")
+    func shortTimeout() async throws {
+        let workload = try ModelWorkload("w0", replicas: 1, cpu: "500m", allowsSurge: true, minReadySeconds: 20)
+        let world = try await RebalancingWorld(seed: 1, nodes: 2, [workload])
+        let command = world.startCommand(draining: workload.pods.map(\.spec.nodeName), timeout: 10)
+        try await finish(world)
+        #expect(command.plan?.conditions.map { $0.contains("starts within --timeout") } == [true])
+        #expect(command.result?.pods.map { $0.reason.hasPrefix("--timeout was too short") } == [true])
     }
 
     @Test("keeps the last proven pod while its replacement is in its probation", arguments: [1, 2])
@@ -74,13 +84,6 @@ struct TimeoutTests {
         let command = world.startCommand(draining: workload.pods.map(\.spec.nodeName), probation: 30, timeout: 40)
         try await world.run(seconds: 60) { command.result != nil || workload.availablePods(now: $0.now).isEmpty }
         #expect(!workload.availablePods(now: world.now).isEmpty && command.hasSucceeded, "\(command.output)")
-    }
-
-    @Test("reserves the waits that a budget causes", arguments: [(1, false, 235), (1, true, 205), (5, false, 0)])
-    func budget(count: Int, includesEnding: Bool, evictsAfter: Int) {
-        let waits = PodDeadline.BudgetWaits(count: count, start: .seconds(60), includesEnding: includesEnding)
-        let deadline = PodDeadline(timeout: .seconds(600), graceSeconds: 30, rounds: 6, waits: waits)
-        #expect(deadline.evictsAfter == .seconds(evictsAfter))
     }
 
     @Test(

@@ -1,4 +1,5 @@
 import APIErrors
+import CommandSupport
 import Wire
 
 /// All that `martlet settle` has observed, and what follows from it. Uses no client and no clock.

@@ -105,7 +105,7 @@ struct ObjectCheck {
                     "has no entry below \(String(decoding: objects.keys.prefix, as: UTF8.self)): set --etcd-prefix")
             ]
         }
-        var findings: [Finding] = invalid
+        var findings = invalid
         for (cause, found) in unreadable {
             let subject: String = found.count == 1 ? found.key : "\(found.key) and \(found.count - 1) more"
             findings.append(Finding(.fails, subject, "cannot be read: \(cause[1])"))

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Kubernetes
 import Moves
+import Posix
 import Scheduler
+import StrategyHost
 import Wire
 
 /// `martlet drain`: empties nodes of any cluster, and starts replacements first.
@@ -63,6 +65,7 @@ struct DrainCommand: AsyncParsableCommand {
         options.podSelector = try PlanFlags.selector(podSelector, flag: "--pod-selector")
         var settings: MoveSettings = try flags.settings(basic)
         settings.drain = drain
+        settings.planner.pluginDirectory = PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
         settings.planner.ignoresBudgets = disableEviction
         settings.plan.options = options
         return settings

@@ -17,6 +17,7 @@ import Wire
 struct MoveFlags: ParsableArguments {
     private static let booleans: Set<String> = [
         "--dry-run", "--force", "--ignore-daemonsets", "--delete-emptydir-data", "--disable-eviction", "--balance",
+        "--cordon",
     ]
 
     /// Those that the short help shows too.
@@ -85,7 +86,7 @@ struct MoveFlags: ParsableArguments {
         let client: HTTPAPIClient = try HTTPAPIClient(ofCommandWith: config)
         let text = MoveText(
             goal: settings.drain != nil ? .drain : settings.plan.options?.balance == true ? .balance : .pack,
-            listsAll: listsAll)
+            listsAll: listsAll, cordons: settings.cordonsFreedNodes)
         let terminal = MoveTerminal(
             text, output: json ? STDERR_FILENO : STDOUT_FILENO, isConfirmed: isConfirmed, timeout: settings.timeout)
         let (report, outcome): (MoveReport, MoveCommand.Outcome)

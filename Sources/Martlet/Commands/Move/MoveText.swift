@@ -14,12 +14,13 @@ struct MoveText: Sendable {
 
     let goal: Goal
     let listsAll: Bool
+    let cordons: Bool
 
     private var isDrain: Bool { goal == .drain }
 
     func plan(_ report: MoveReport) -> [String] {
         let pods: [[String]] = report.pods.map {
-            ["\($0.name)", $0.from, $0.to.isEmpty ? "-" : $0.to, $0.way.rawValue, $0.reason]
+            ["\($0.name)", $0.from, $0.to.isEmpty ? "-" : $0.to, $0.method.rawValue, $0.reason]
         }
         let selected: [MartletSchedulingV1.KeptNode] = report.plan.keptNodes.filter {
             $0.reason != KeptNode.Reason.outOfScope.rawValue || !$0.pod.isEmpty
@@ -31,7 +32,7 @@ struct MoveText: Sendable {
             table(["POD", "FROM", "TO", "BY", "REASON"], pods),
             table(["NODE", "STAYS BECAUSE"], kept),
             table(["WORKLOAD", "RISK"], risks),
-            haste(report), downtime(report),
+            timeoutLimits(report), downtime(report),
         ]
         return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
     }
@@ -45,8 +46,8 @@ struct MoveText: Sendable {
             + list("This is not checked:", report.unchecked + report.conditions)
     }
 
-    private func haste(_ report: MoveReport) -> [String] {
-        guard let (probation, evictsAfter) = report.haste else { return [] }
+    private func timeoutLimits(_ report: MoveReport) -> [String] {
+        guard let (probation, evictsAfter) = report.timeoutLimits else { return [] }
         return [
             "To finish within --timeout, a probation may last \(probation.components.seconds)s or less. "
                 + "After \(evictsAfter.components.seconds)s, pods may be evicted",
@@ -55,7 +56,7 @@ struct MoveText: Sendable {
     }
 
     private func summary(_ report: MoveReport) -> [String] {
-        func count(_ way: MoveReport.Way) -> Int { report.pods.count { $0.way == way } }
+        func count(_ method: MoveReport.RemovalMethod) -> Int { report.pods.count { $0.method == method } }
         let ways = "\(count(.surge)) by surge, \(count(.eviction)) by eviction"
         let moved: String = (count(.surge) + count(.eviction)).counting("pod")
         if isDrain {
@@ -87,6 +88,7 @@ struct MoveText: Sendable {
 
     func result(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> [String] {
         if report.lacksConsent { return ["Nothing was changed. Add the flags that are named above."] }
+        if outcome == .planned, let failure = report.failure { return ["No pod is moved, because \(failure)."] }
         switch outcome {
         case .planned: return ["This is a dry run. Nothing was changed."]
         case .declined: return ["The plan was not confirmed. To run it without a question, add --yes."]
@@ -97,8 +99,12 @@ struct MoveText: Sendable {
         let left = "\(report.pods.count - remaining.count) of \(report.pods.count.counting("pod")) removed"
         let head: String =
             goal != .pack ? "\(left)." : "\(left), which frees \(report.freedNodes.count.counting("node"))."
-        return ["", head]
+        let freed =
+            "These nodes are empty\(cordons ? " and cordoned" : ""): \(report.freedNodes.joined(separator: " "))"
+        let occupied = report.occupiedNodes.filter { node in !remaining.contains { $0.from == node.name } }
+        return ["", head] + (report.freedNodes.isEmpty ? [] : [freed])
             + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
+            + table(["NODE", "IS NOT FREE BECAUSE"], occupied.map { [$0.name, $0.reason] })
     }
 
     func json(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> String {
@@ -109,7 +115,7 @@ struct MoveText: Sendable {
             fields.add("workload", pod.workload)
             fields.add("from", pod.from)
             fields.add("to", pod.to)
-            fields.add("by", pod.way.rawValue)
+            fields.add("by", pod.method.rawValue)
             fields.add("reason", pod.reason)
             fields.add("hasLeft", pod.hasLeft)
             return fields.object
@@ -138,12 +144,6 @@ struct MoveText: Sendable {
 extension MoveReport {
     /// The pods that are still there after the plan has run, or that would be.
     func remaining(after outcome: MoveCommand.Outcome) -> [Pod] {
-        pods.filter { outcome == .executed ? !$0.hasLeft : $0.way == .stay }
-    }
-
-    /// The nodes that the plan frees, and whose pods have left.
-    fileprivate var freedNodes: [String] {
-        let occupied = Set(pods.filter { !$0.hasLeft }.map(\.from))
-        return plan.freedNodes.filter { !occupied.contains($0) }
+        pods.filter { outcome == .executed ? !$0.hasLeft : $0.method == .stay }
     }
 }

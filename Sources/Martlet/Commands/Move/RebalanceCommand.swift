@@ -11,11 +11,12 @@ struct RebalanceCommand: AsyncParsableCommand {
         commandName: "rebalance",
         abstract: "Free nodes of any Kubernetes cluster, or balance it. A Deployment's new pod starts first.",
         discussion: """
-            Executes the plan that martlet scheduler advise shows. By default, the nodes that stay in use keep room \
-            for the pods of any one of them. Needs only a kubeconfig, and does not remove the freed nodes.
+            Executes the plan that martlet scheduler advise shows, waits until the moved pods have terminated, and \
+            lists the nodes that are empty. By default, the nodes that stay in use keep room for the pods of any one \
+            of them. Needs only a kubeconfig, and does not remove the freed nodes.
 
                 martlet rebalance --dry-run
-                martlet rebalance --node-selector pool=general
+                martlet rebalance --cordon --node-selector pool=general
 
             With --balance, it frees no node. It makes the fewest moves that restore the pods' spread constraints, \
             spread replicas evenly over zones, and relieve overloaded nodes:
@@ -26,11 +27,13 @@ struct RebalanceCommand: AsyncParsableCommand {
             """)
 
     @Flag(help: "Even out skewed workloads and overloaded nodes, instead of freeing nodes.") var balance = false
+    @Flag(help: "Leave the freed nodes cordoned, so that they can be turned off.") var cordon: Bool = false
     @OptionGroup var scope: PlanFlags.Basic
     @OptionGroup var basic: MoveFlags.Basic
     @Option(
         help: ArgumentHelp(
-            "Strategy that chooses the targets. (default: bin-packing, or spread by usage with --balance)",
+            "Strategy that chooses the targets. (default: that of the SchedulingPolicy; for the default one, "
+                + "bin-packing, or spread by usage with --balance)",
             valueName: "id", visibility: .advanced))
     var strategy: String?
     @Option(
@@ -54,6 +57,7 @@ struct RebalanceCommand: AsyncParsableCommand {
     func validate() throws {
         _ = try flags.settings(basic)
         _ = try plan.spec(scope)
+        if cordon, balance { throw ValidationError("--balance frees no node, so it excludes --cordon") }
         if strategy == "" { throw ValidationError("--strategy needs the name of a strategy") }
     }
 
@@ -61,9 +65,10 @@ struct RebalanceCommand: AsyncParsableCommand {
         var settings: MoveSettings = try flags.settings(basic)
         settings.plan = try plan.spec(scope, survivingByDefault: !balance)
         settings.plan.options?.balance = balance
-        settings.planner.strategy = strategy ?? (balance ? "spread" : "bin-packing")
-        let usual: String? = balance && strategy == nil ? #"{"byUsage":true}"# : nil
-        settings.planner.config = (config ?? usual).map { Array($0.utf8) }
+        settings.cordonsFreedNodes = cordon
+        settings.planner.strategy = strategy.map { PlanStrategy($0) }
+        settings.planner.config = config.map { Array($0.utf8) }
+        settings.planner.usualStrategy = balance ? .balancing : .packing
         settings.planner.pricing = try prices.pricing()
         settings.planner.schedulerNames = Set(schedulerName)
         settings.planner.pluginDirectory =

@@ -18,6 +18,19 @@ struct Advice {
         var fresh: Simulation
     }
 
+    /// What `martlet rebalance` would do. Unlike the policy, it cannot choose the node of an evicted pod.
+    struct RebalanceForecast {
+        /// The flags that it needs besides the options of `advise`, each with a space before it.
+        var flags: String
+        var plan: Simulation
+        /// Why it would move no pod. The plan then ignores the cluster's strategy.
+        var doubt: String?
+        /// Its plan if all obstacles were removed; nil without obstacles.
+        var remedied: Simulation?
+        /// Its plans with further flags.
+        var alternatives: [(flags: String, plan: Simulation)] = []
+    }
+
     /// Pending pods of one controller that have the same fate.
     struct PendingPods {
         var names: [PodName]
@@ -37,6 +50,7 @@ struct Advice {
     let forecasts: [Forecast]
     /// The one that leaves the fewest pods pending at the lowest cost.
     let best: Forecast
+    let rebalancing: RebalanceForecast
     let runningPods: Int
     /// By the name of the node.
     let instanceTypes: [String: String]
@@ -48,8 +62,8 @@ struct Advice {
     private(set) var gaps: [String]
     private(set) var notes: [String] = []
     /// Nodes without a workload, except those of the control plane.
-    let idleNodes: Int
-    /// The best strategy's plan if all obstacles were removed; nil without obstacles.
+    let emptyNodes: [String]
+    /// The best strategy's plan if all obstacles were removed; nil without obstacles. Only the JSON has it.
     var remedied: Simulation?
     /// The plan that balances the cluster as it is.
     var balanced: Simulation?
@@ -60,11 +74,11 @@ struct Advice {
     init(
         of read: ClusterObjects, _ forecasts: [Forecast], _ cluster: StoredCluster,
         _ simulator: StoredCluster.Simulator,
-        expectsPrices: Bool
+        rebalancing: RebalanceForecast, expectsPrices: Bool
     ) {
         source = read.source
         self.forecasts = forecasts
-        best = forecasts.min { $0.rank.lexicographicallyPrecedes($1.rank) } ?? forecasts[0]
+        best = Self.best(of: forecasts)
         let nodes: [CoreV1.Node] = read.objects.compactMap(CoreV1.Node.init)
         instanceTypes = Dictionary(
             nodes.map { ($0.metadata.name, $0.metadata.label(NodePricing.instanceTypeLabel) ?? "") },
@@ -75,7 +89,8 @@ struct Advice {
             uniquingKeysWith: { $1 }
         ).filter { !$0.value.hasEnded }
         runningPods = pods.values.count { !$0.spec.nodeName.isEmpty }
-        idleNodes = simulator.idleNodeCount
+        emptyNodes = simulator.emptyNodes
+        self.rebalancing = rebalancing
         gaps = read.gaps
         gaps = gaps(in: read, Array(pods.values)) + gaps
         notes = Self.notes(on: pods, read)
@@ -87,6 +102,10 @@ struct Advice {
             notes.append("To see the cost, add the price of each instance type, such as --price \(type)=0.25.")
         }
         pending = pendingPods(pods, cluster)
+    }
+
+    static func best(of forecasts: [Forecast]) -> Forecast {
+        forecasts.min { $0.rank.lexicographicallyPrecedes($1.rank) } ?? forecasts[0]
     }
 
     private func pendingPods(_ pods: [PodName: CoreV1.Pod], _ cluster: StoredCluster) -> [PendingPods] {
@@ -222,6 +241,8 @@ struct Advice {
         fields.add("now", json: now.tree.jsonText)
         fields.add("bestStrategy", best.strategy)
         fields.add("strategies", json: JSONFields.list(forecasts.map(\.json)))
+        if rebalancing.doubt == nil { fields.add("rebalance", json: rebalancing.plan.tree.jsonText) }
+        fields.add("emptyNodes", json: JSONFields.list(emptyNodes.map(JSONFields.quoted)))
         fields.add("pendingPods", json: JSONFields.list(pending.map(\.json)))
         fields.add("notes", json: JSONFields.list((gaps + notes).map(JSONFields.quoted)))
         fields.add("gaps", json: JSONFields.list(gaps.map(JSONFields.quoted)))

@@ -19,7 +19,7 @@ struct AdviceText {
     init(_ advice: Advice, listsAll: Bool) {
         self.advice = advice
         self.listsAll = listsAll
-        plan = advice.best.plan
+        plan = advice.rebalancing.plan
     }
 
     var lines: [String] {
@@ -40,7 +40,7 @@ struct AdviceText {
         let after: Use = plan.summary.after
         let pods = "\(advice.runningPods.counting("running pod")), \(pendingCount) pending"
         let head = "\(advice.source): \(before.nodes.counting("node")), \(pods)"
-        var lines: [String] = [head, "", freeing]
+        var lines: [String] = [head, ""] + freeing
         let gpus: Int = before.gpusOfNodesInUse - after.gpusOfNodesInUse
         if gpus > 0 { lines.append("That frees \(gpus) of the \(before.gpusOfNodesInUse) GPUs of the nodes in use.") }
         if let old = Double(before.cost), let new = Double(after.cost), old > new {
@@ -57,35 +57,55 @@ struct AdviceText {
         if !plan.openedNodes.isEmpty {
             lines.append("The plan starts to use \(plan.openedNodes.count.counting("empty node")).")
         }
-        if let withRemedies { lines.append(withRemedies) }
-        let idle: Int = advice.idleNodes
-        if idle > 0 { lines.append("\(idle.counting("node")) already \(idle == 1 ? "has" : "have") no workload.") }
-        lines.append("The pods' requests alone need \(plan.summary.minNodes.counting("node")).")
-        guard !plan.moves.isEmpty else { return lines }
-        let survival: String = plan.nodeLoss?.survives == true ? "" : " --no-survive-node-loss"
-        return lines + [
-            "To execute the plan, run martlet rebalance --strategy \(advice.best.strategy)\(survival) with the same options."
+        lines += [withFlags, withRemedies].compactMap { $0 }
+        if let emptyNodes { lines.append(emptyNodes) }
+        return lines + ["The pods' requests alone need \(plan.summary.minNodes.counting("node"))."]
+    }
+
+    private var emptyNodes: String? {
+        let names = advice.emptyNodes
+        guard !names.isEmpty else { return nil }
+        let subject = "\(names.count.counting("node")) already \(names.count == 1 ? "has" : "have") no workload"
+        return "\(subject): \(names.listing(atMost: listsAll ? .max : Self.shownMax))."
+    }
+
+    private var freeing: [String] {
+        let command = "martlet rebalance\(advice.rebalancing.flags)"
+        guard let doubt = advice.rebalancing.doubt else { return ["\(command) would free \(gain(of: plan))."] }
+        return [
+            "\(command) would move no pod, because \(doubt).",
+            "Without that strategy, it would free \(gain(of: plan)).",
         ]
     }
 
-    private var freeing: String {
-        guard !plan.freedNodes.isEmpty else { return "No node can be freed today." }
-        let evictions: String = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("move")
-        let nodes = "\(plan.freedNodes.count) of \(advice.now.nodesInUse.counting("node")) in use"
-        return "With \(advice.best.strategy), \(evictions) would free \(nodes)."
+    private func gain(of plan: Advice.Simulation) -> String {
+        guard !plan.freedNodes.isEmpty else { return "no node" }
+        let moves = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("move")
+        return "\(plan.freedNodes.count) of \(advice.now.nodesInUse.counting("node")) in use, with \(moves)"
+    }
+
+    /// The flags that save most, if any save more than none.
+    private var withFlags: String? {
+        guard
+            let best = advice.rebalancing.alternatives.min(by: { Self.use(after: $0.plan) < Self.use(after: $1.plan) }),
+            Self.use(after: best.plan) < Self.use(after: plan)
+        else { return nil }
+        return "With\(best.flags), it would free \(gain(of: best.plan))."
+    }
+
+    private static func use(after plan: Advice.Simulation) -> (cost: Double, nodes: Int) {
+        (Double(plan.summary.after.cost) ?? 0, plan.summary.after.nodesInUse)
     }
 
     /// Whether removing all obstacles would lower the cost or the number of nodes.
     private var remediesSave: Bool {
-        guard let after: Use = advice.remedied?.summary.after else { return false }
-        let planned: Use = plan.summary.after
-        return (Double(after.cost) ?? 0, after.nodesInUse) < (Double(planned.cost) ?? 0, planned.nodesInUse)
+        advice.rebalancing.remedied.map { Self.use(after: $0) < Self.use(after: plan) } ?? false
     }
 
     private var withRemedies: String? {
-        guard remediesSave, let after: Use = advice.remedied?.summary.after else { return nil }
+        guard remediesSave, let after: Use = advice.rebalancing.remedied?.summary.after else { return nil }
         let cost: Double = Double(after.cost) ?? 0
-        let nodes = "\(advice.remedied?.freedNodes.count ?? 0) of \(advice.now.nodesInUse.counting("node"))"
+        let nodes = "\(advice.rebalancing.remedied?.freedNodes.count ?? 0) of \(advice.now.nodesInUse.counting("node"))"
         let saving: String = Double(advice.now.cost).map { ", and the cost would fall by \(price($0 - cost))" } ?? ""
         return "With the remedies below, \(nodes) could be freed\(saving)."
     }
@@ -98,7 +118,7 @@ struct AdviceText {
         for case (let name, let check?) in checks {
             rows.append([name, check.survivesBefore ? "yes" : "no", check.survives ? "yes" : "no: \(check.message)"])
         }
-        return TextTable.trimmedLines(rows)
+        return TextTable.trimmedLines(rows) + (advice.emptyNodes.isEmpty ? [] : ["Empty nodes count as removed."])
     }
 
     /// Rounds to two decimals, unless the whole cluster costs less than 1.
@@ -143,7 +163,7 @@ struct AdviceText {
         return rows + [["pending pods", "\(pendingCount)"] + results.map { "\($0.unschedulable)" }]
     }
 
-    // MARK: The best plan
+    // MARK: The plan
 
     private var freedNodes: [String] {
         guard !plan.freedNodes.isEmpty else { return [] }
@@ -153,7 +173,7 @@ struct AdviceText {
             [node, "\(evictions[node] ?? 0)"] + (hasTypes ? [advice.instanceTypes[node] ?? ""] : [])
         }
         return list(
-            "Nodes that \(advice.best.strategy) frees", ["NODE", "MOVES"] + (hasTypes ? ["TYPE"] : []), rows)
+            "Nodes that the plan frees", ["NODE", "MOVES"] + (hasTypes ? ["TYPE"] : []), rows)
     }
 
     private var risks: [String] {

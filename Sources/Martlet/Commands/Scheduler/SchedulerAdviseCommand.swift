@@ -53,7 +53,7 @@ extension SchedulerCommand {
         var schedulerName: [String] = []
         @Option(help: ArgumentHelp("Only explain on which nodes this pod fits.", valueName: "namespace/name")) var pod:
             String?
-        @Flag(help: "List every move, risk and obstacle of the best plan, and every node that stays.") var moves = false
+        @Flag(help: "List every move, risk and obstacle of the plan, and every node that stays.") var moves = false
         @Option(help: "Directory with the libraries of scheduling strategies.") var pluginDir: String?
         @Flag(help: "Print JSON, with the complete plan of each strategy.") var json = false
 
@@ -74,9 +74,7 @@ extension SchedulerCommand {
             defer { Progress.clear() }
             try read.checkNotEmpty()
             read.objects = read.objects.map(adopted)
-            let stored = StoredCluster(
-                time: SystemTime(),
-                pluginDirectory: pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory))
+            let stored = StoredCluster(time: SystemTime(), pluginDirectory: pluginDirectory)
             for object in read.objects { stored.add(object) }
             let lines: [String]
             if let pod {
@@ -84,17 +82,19 @@ extension SchedulerCommand {
             } else {
                 let simulator: StoredCluster.Simulator = stored.simulator(pricing: try prices.pricing())
                 Progress.show("Planning")
+                let forecasts = try await forecasts(simulator)
                 var advice = Advice(
-                    of: read, try await forecasts(simulator), stored, simulator,
+                    of: read, forecasts, stored, simulator,
+                    rebalancing: try await rebalancing(of: read, Advice.best(of: forecasts), simulator),
                     expectsPrices: prices.isSet)
-                if !advice.best.plan.obstacles.isEmpty {
-                    advice.remedied = try await simulate(
-                        advice.best.strategy, try plan.spec(scope), simulator, assumingRemedies: true
-                    ).value
+                if json, !advice.best.plan.obstacles.isEmpty {
+                    advice.remedied = try await simulate(named(advice.best.strategy), try plan.spec(scope), simulator) {
+                        $0.options.assumesRemedies = true
+                    }.value
                 }
                 var balancing: MartletSchedulingV1.ConsolidationSpec = try plan.spec(scope)
                 balancing.options?.balance = true
-                advice.balanced = try await simulate(PluginHost.builtInID, balancing, simulator).value
+                advice.balanced = try await simulate(.builtIn, balancing, simulator).value
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
             }
             Progress.clear()
@@ -114,18 +114,64 @@ extension SchedulerCommand {
             return pod.tree
         }
 
+        private var pluginDirectory: String {
+            pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
+        }
+
+        private func named(_ id: String) -> PlanStrategy {
+            PlanStrategy(id, config: id == PluginHost.builtInID ? nil : config.map { Array($0.utf8) })
+        }
+
+        /// Plans as `martlet rebalance` does with the same options, and then with the flags that may free more.
+        private func rebalancing(
+            of read: ClusterObjects, _ best: Advice.Forecast, _ simulator: StoredCluster.Simulator
+        ) async throws -> Advice.RebalanceForecast {
+            let policy = read.objects.lazy.compactMap(MartletSchedulingV1.SchedulingPolicy.init).first
+            let cluster = ClusterStrategy(of: policy, pluginDirectory: pluginDirectory)
+            func plan(
+                _ strategy: PlanStrategy, isSurviving: Bool, assumingRemedies: Bool = false
+            ) throws -> Task<Advice.Simulation, any Error> {
+                simulate(strategy, try self.plan.spec(scope, survivingByDefault: isSurviving), simulator) {
+                    $0.reservesTargets = false
+                    $0.sharesStrategy = strategy == cluster.planStrategy
+                    $0.options.assumesRemedies = assumingRemedies
+                }
+            }
+            let other = named(best.strategy)
+            let naming = " --strategy \(best.strategy)"
+            let usual = strategy.isEmpty ? cluster.planStrategy ?? .packing : other
+            let flags = strategy.isEmpty ? "" : naming
+            var variants: [(flags: String, strategy: PlanStrategy, isSurviving: Bool)] = []
+            if other != usual, cluster.doubt(aboutPlanWith: other) == nil { variants.append((naming, other, true)) }
+            if self.plan.surviveNodeLoss == nil {
+                variants =
+                    ([(flags, usual, true)] + variants).map { ($0.0 + " --no-survive-node-loss", $0.1, false) }
+                    + variants
+            }
+            let running = try variants.map { ($0.flags, try plan($0.strategy, isSurviving: $0.isSurviving)) }
+            var forecast = Advice.RebalanceForecast(
+                flags: flags, plan: try await plan(usual, isSurviving: true).value,
+                doubt: cluster.doubt(aboutPlanWith: usual))
+            for (flags, task) in running { forecast.alternatives.append((flags, try await task.value)) }
+            if !forecast.plan.obstacles.isEmpty {
+                forecast.remedied = try await plan(usual, isSurviving: true, assumingRemedies: true).value
+            }
+            return forecast
+        }
+
         /// - Parameter plan: nil to schedule all pods again.
         private func simulate(
-            _ id: String, _ plan: MartletSchedulingV1.ConsolidationSpec?, _ simulator: StoredCluster.Simulator,
-            assumingRemedies: Bool = false
+            _ strategy: PlanStrategy, _ plan: MartletSchedulingV1.ConsolidationSpec?,
+            _ simulator: StoredCluster.Simulator,
+            adjust: @escaping @Sendable (inout ConsolidationLimits) -> Void = { _ in }
         ) -> Task<Advice.Simulation, any Error> {
             let spec = MartletSchedulingV1.SchedulingSimulationSpec {
-                $0.strategy = id
-                if id != PluginHost.builtInID { $0.config = config.map { RawJSON(bytes: Array($0.utf8)) } }
+                $0.strategy = strategy.id
+                $0.config = strategy.config.map { RawJSON(bytes: $0) }
                 $0.consolidate = plan
             }
             return Task.detached {
-                do throws(APIError) { return try simulator.simulate(spec, assumingRemedies: assumingRemedies) } catch {
+                do throws(APIError) { return try simulator.simulate(spec, adjust: adjust) } catch {
                     throw CommandError(error.details?.causes.first?.message ?? error.message)
                 }
             }
@@ -136,7 +182,9 @@ extension SchedulerCommand {
             var ids: [String] = []
             for id in strategy.isEmpty ? Self.shippedStrategies : strategy where !ids.contains(id) { ids.append(id) }
             let spec: MartletSchedulingV1.ConsolidationSpec = try plan.spec(scope)
-            let running = ids.map { (id: $0, plan: simulate($0, spec, simulator), fresh: simulate($0, nil, simulator)) }
+            let running = ids.map {
+                (id: $0, plan: simulate(named($0), spec, simulator), fresh: simulate(named($0), nil, simulator))
+            }
             var forecasts: [Advice.Forecast] = []
             for (id, plan, fresh) in running {
                 forecasts.append(

@@ -7,7 +7,7 @@ extension CreationOrder {
     /// A quota, an admission policy or a webhook applies to what is listed after it. So it goes as early as it can
     /// without overtaking an object. The objects of an export have been admitted before, and are only sorted by kind.
     static func stages(of indices: [Int], in manifests: [Manifest], _ settings: WriteSettings) -> [[Int]] {
-        let services: Set<[String]> = Set(
+        let services = Set(
             manifests.lazy.map(\.identity).filter { $0.qualifiedKind == "Service" }
                 .map { [$0.namespace.isEmpty ? settings.namespace : $0.namespace, $0.name] })
         var stages: [CreationOrder: [Int]] = [:]

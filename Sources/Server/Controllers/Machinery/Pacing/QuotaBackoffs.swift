@@ -14,7 +14,7 @@ final class QuotaBackoffs: Sendable {
         var batchPeriod: Duration = .zero
 
         /// Without the batch period, a Job of many tasks would leave no moment in which another can take its room.
-        static let job: Pace = Pace(pauses: .seconds(1)...Duration.seconds(60), batchPeriod: .seconds(1))
+        static let job = Pace(pauses: .seconds(1)...Duration.seconds(60), batchPeriod: .seconds(1))
     }
 
     /// A key in the queue of one control loop.
@@ -31,7 +31,7 @@ final class QuotaBackoffs: Sendable {
     /// By namespace.
     private let backoffs: Mutex<[String: [Owner: (pause: Duration, end: Duration)]]> = Mutex([:])
     /// Nothing is watched before.
-    private let isNeeded: Latch = Latch()
+    private let isNeeded = Latch()
 
     init(_ informers: InformerSet, time: any TimeSource) {
         self.informers = informers

@@ -3,7 +3,6 @@ import APIErrors
 import Kubernetes
 import Scheduler
 import SchedulerEngine
-import Timeouts
 import Wire
 
 // The nodes and pods of a drain, as `kubectl drain` sees them.
@@ -21,15 +20,7 @@ extension CommandRun {
 
     func cordon(_ nodes: [String], isDryRun: Bool) async throws(APIError) {
         for node in nodes {
-            let patch = Patch(.merge, json: #"{"spec":{"unschedulable":true}}"#)
-            _ = try await RetryRule(backoff: .milliseconds(100), timeLimit: .seconds(70)).run(
-                advice: { result in
-                    if case .failure(let error) = result, !error.isRejection, !isDryRun { .backOff } else { .stop }
-                },
-                attempt: { (_: Duration) async throws(APIError) -> Message in
-                    try await cluster.client.patch(
-                        ResourceAddress(CoreV1.Node.messageType, name: node), patch, WriteOptions(isDryRun: isDryRun))
-                })
+            try await set(isCordoned: true, on: node, isDryRun: isDryRun)
             if !isDryRun { cluster.say("node \(node): cordoned") }
         }
     }
@@ -38,57 +29,30 @@ extension CommandRun {
     mutating func setDeadlines(of pods: [CoreV1.Pod], _ drain: MoveSettings.Drain) async {
         guard let timeout = settings.timeout else { return }
         let workloads: [String: [MoveReport.Pod]] = Dictionary(grouping: report.pods) { $0.owner ?? $0.uid }
-        let waits: [String: PodDeadline.BudgetWaits] = await budgetWaits(of: pods, timeout: timeout)
         for object in pods {
             let move: PodMove = PodMove(leaving: object)
             guard let pod = await rebalancer.ask({ LeavingPod(move, after: [:], in: $0, $1) }) else { return }
             rebalancer.progress.unplaced.noteSize(of: pod)
-            let entries: [MoveReport.Pod] = workloads[pod.owner] ?? []
-            let areParallel: Bool = entries.allSatisfy { $0.way == .surge && !$0.to.isEmpty }
-            var own: PodDeadline.BudgetWaits = waits[move.uid] ?? PodDeadline.BudgetWaits()
-            // These pods are evicted in any case, so an early start costs little.
-            if !pod.canSurge { own.start = max(own.start, PodDeadline.BudgetWaits.unknownStart) }
-            var deadline: PodDeadline = PodDeadline(
+            let entries = workloads[pod.owner] ?? []
+            let deadline = PodDeadline(
                 timeout: timeout,
                 graceSeconds: drain.gracePeriodSeconds ?? object.spec.terminationGracePeriodSeconds ?? 30,
-                rounds: (entries.count - 1) / (areParallel ? pod.controller?.surgesMax ?? 1 : 1) + 1,
-                waits: own)
-            if entries.contains(where: \.to.isEmpty) { deadline.isPaced = false }
+                rounds: entries.count)
             cluster.request.deadlines[move.uid] = deadline
             guard pod.isServing else { continue }
-            if deadline.evictsAfter == .zero,
-                let index = report.pods.firstIndex(where: {
-                    $0.uid == move.uid && $0.way == .surge
-                })
+            // The last ready pod is never evicted to save time.
+            if pod.servingElsewhere == 0,
+                let entry = entries.first(where: { $0.uid == move.uid && $0.method == .surge })
             {
-                let note: String = "to finish within --timeout, it is evicted instead if its budget allows"
-                report.pods[index].reason += (report.pods[index].reason.isEmpty ? "" : "; ") + note
+                let doubt = "whether a replacement of \(entry.workload) starts within --timeout; if not, its pods stay"
+                if !report.conditions.contains(doubt) { report.conditions.append(doubt) }
             }
-            let least: (probation: Duration, evictsAfter: Duration) = report.haste ?? (settings.probation, timeout)
-            report.haste = (
+            let least: (probation: Duration, evictsAfter: Duration) =
+                report.timeoutLimits ?? (settings.probation, timeout)
+            report.timeoutLimits = (
                 deadline.probation(least.probation, after: .zero), min(least.evictsAfter, deadline.evictsAfter)
             )
         }
-    }
-
-    /// By the UID of the pod.
-    private func budgetWaits(of pods: [CoreV1.Pod], timeout: Duration) async -> [String: PodDeadline.BudgetWaits] {
-        var found: [String: PodDeadline.BudgetWaits] = [:]
-        for budget in await rebalancer.ask({ engine, _ in engine.budgets(delaying: pods.map(\.name)) }) ?? [] {
-            let selected: [CoreV1.Pod] = pods.filter { budget.uids.contains($0.metadata.uid) }
-            let starts: [Duration] = selected.compactMap { pod in
-                pod.status.startTime.flatMap { start in pod.trueReadyCondition?.lastTransitionTime.map { $0 - start } }
-            }.sorted()
-            // A pod that has lost its readiness since then only seems slow, so the median counts.
-            let median: Duration = starts.isEmpty ? timeout : starts[(starts.count - 1) / 2]
-            let fallback: Duration = starts.prefix { $0 < timeout }.reduce(PodDeadline.BudgetWaits.unknownStart, min)
-            let waits: PodDeadline.BudgetWaits = PodDeadline.BudgetWaits(
-                count: (budget.uids.count - 1) / max(1, budget.allowed),
-                start: max(.zero, median < timeout ? median : fallback),
-                includesEnding: selected.contains { $0.metadata.controllerReference?.kind != "ReplicaSet" })
-            for uid in budget.uids { found[uid] = waits }
-        }
-        return found
     }
 
     /// Includes the pods that have come between the plan and the cordon. They leave within the accepted downtime.
@@ -168,10 +132,10 @@ extension MoveSettings.Drain {
 }
 
 extension MoveReport.Pod {
-    init(_ pod: CoreV1.Pod, _ way: MoveReport.Way, _ reason: String) {
+    init(_ pod: CoreV1.Pod, _ method: MoveReport.RemovalMethod, _ reason: String) {
         let owner: MetaV1.OwnerReference? = pod.metadata.controllerReference
         self.init(
-            name: pod.name, from: pod.spec.nodeName, way: way,
+            name: pod.name, from: pod.spec.nodeName, method: method,
             workload: "\(owner?.kind ?? "Pod") \(pod.metadata.namespace)/\(owner?.name ?? pod.metadata.name)",
             reason: reason, uid: pod.metadata.uid, owner: owner?.uid)
     }

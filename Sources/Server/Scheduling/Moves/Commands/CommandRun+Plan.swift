@@ -48,7 +48,7 @@ extension CommandRun {
     }
 
     private mutating func addExhaustedBudgets() async {
-        let evicted: [PodName] = report.pods.filter { $0.way == .eviction }.map(\.name)
+        let evicted = report.pods.filter { $0.method == .eviction }.map(\.name)
         let budgets = await rebalancer.ask { engine, _ in engine.budgets(delaying: evicted) } ?? []
         report.conditions += budgets.filter { $0.allowed == 0 }.map {
             "whether the PodDisruptionBudget \($0.name), which allows no eviction now, will allow one; if not, its pods stay"
@@ -66,7 +66,7 @@ extension CommandRun {
                 }
             }
             let others: [String] = Set(found ?? []).subtracting(report.downtime + [entry.workload]).sorted()
-            guard !others.isEmpty, entry.way == .eviction else { continue }
+            guard !others.isEmpty, entry.method == .eviction else { continue }
             let note: String = "after a switchover, \(others.joined(separator: " or ")) is down instead"
             report.pods[index].outages += others
             report.pods[index].reason += (entry.reason.isEmpty ? "" : "; ") + note
@@ -74,7 +74,7 @@ extension CommandRun {
     }
 
     private mutating func addVictims(after first: Departures) async {
-        let moves: [PodMove] = report.pods.filter { $0.way != .stay }.map {
+        let moves: [PodMove] = report.pods.filter { $0.method != .stay }.map {
             PodMove(pod: $0.name, uid: $0.uid, from: $0.from, to: $0.to)
         }
         let found: (pods: [PodName], outages: [String])? = await rebalancer.ask { engine, _ in
@@ -89,8 +89,10 @@ extension CommandRun {
         report.victims = found ?? ([], [])
     }
 
+    /// Without the surges of a drain, which ``UnplacedPods`` decides on.
     private var plannedMoves: [PodMove] {
-        report.plan.moves.map { settings.drain == nil ? PodMove($0) : PodMove(draining: $0) }
+        guard settings.drain != nil else { return report.plan.moves.map { PodMove($0) } }
+        return report.plan.moves.map { PodMove(draining: $0) }.filter { !$0.surges }
     }
 
     /// Returns nil if the move is rejected.
@@ -99,7 +101,7 @@ extension CommandRun {
     private mutating func tryMove(_ move: PodMove, of owner: String? = nil) async -> MoveTrial? {
         do throws(MoveRejection) { return try await cluster.dryRun(move, rebalancer.progress.terms(of: move)) } catch {
             let known: String?? = await rebalancer.ask { engine, _ in owner ?? engine.owner(of: move) }
-            _ = rebalancer.progress.reject(move, owner: known ?? nil, error.message, error.setback, now: now)
+            _ = rebalancer.progress.reject(move, owner: known ?? nil, error.message, error.moveFailure, now: now)
             return nil
         }
     }
@@ -118,7 +120,7 @@ extension CommandRun {
                 (move.surges ? trial?.replacement?.labels : nil)
                 ?? pod.replacementLabels(pod.owner.flatMap { conditions.owners[$0] })
             var entry = MoveReport.Pod(
-                name: move.pod, from: move.from, to: move.to, way: move.surges ? .surge : .eviction,
+                name: move.pod, from: move.from, to: move.to, method: move.surges ? .surge : .eviction,
                 workload: pod.workloadTitle, uid: move.uid, owner: pod.owner)
             entry.reason = trial?.doubt ?? (move.hasTarget ? engine.surgeObstacle(to: move, conditions) : nil) ?? ""
             entry.outages = engine.outages(byRemoving: pod, replacement: move.surges ? labels : nil, after: departures)
@@ -130,10 +132,11 @@ extension CommandRun {
         return entry
     }
 
-    /// Adds the pods that have no target, and checks the flags that `kubectl drain` asks for.
+    /// Adds the pods that surge or have no target, and checks the flags that `kubectl drain` asks for.
     private mutating func addRest(of drain: MoveSettings.Drain, _ departures: inout Departures) async throws(APIError) {
         let planned: Set<String> = Set(report.pods.map(\.uid))
         let present: [CoreV1.Pod] = try await pods(of: drain)
+        let forecasts = Dictionary(report.plan.moves.map { (PodMove($0).uid, $0.to) }) { first, _ in first }
         let removable: [CoreV1.Pod] = present.filter { drain.missingFlag(for: $0) == nil }
         for pod in present {
             let uid: String = pod.metadata.uid
@@ -147,7 +150,8 @@ extension CommandRun {
                 }
             } else if !report.pods.contains(where: { $0.uid == uid }) {
                 if await addGroup(of: pod.name, among: removable, &departures) { continue }
-                let entry: MoveReport.Pod = await entry(forUnplaced: pod, &departures)
+                var entry = await entry(forUnplaced: pod, &departures)
+                if entry.method != .stay { entry.to = forecasts[uid] ?? "" }
                 report.pods.append(entry)
             }
         }
@@ -169,7 +173,7 @@ extension CommandRun {
         }
         // Each failed dry run brings the workload closer to its next way.
         while true {
-            switch rebalancer.progress.unplaced.way(of: pod, cause?.explanation, accepted: nil) {
+            switch rebalancer.progress.unplaced.decision(for: pod, cause?.explanation, accepted: nil) {
             case .refused(let message):
                 var entry = MoveReport.Pod(staying: object, pod, message)
                 guard rebalancer.progress.unplaced.directEvictions[move.uid] == .denied else { return entry }
@@ -184,7 +188,7 @@ extension CommandRun {
                 }
                 if let alone, !alone.contains(entry.workload) { entry.outages = alone }
                 return entry
-            case let way: move.surges = way == .surge
+            case let decision: move.surges = decision == .surge
             }
             guard let trial = await tryMove(move, of: pod.owner) else {
                 if await rebalancer.ask({ [move] engine, _ in engine.pod(named: move.pod)?.uid != move.uid }) == true {

@@ -36,7 +36,7 @@ extension CommandRun {
             var entry: MoveReport.Pod = MoveReport.Pod(object, .eviction, reason)
             entry.workload = pod?.workload ?? entry.workload
             if let obstacle {
-                entry.way = .stay
+                entry.method = .stay
                 entry.reason += ", but \(obstacle)"
                 rebalancer.progress.unplaced.keep(move, because: entry.reason)
             } else {

@@ -35,7 +35,7 @@ struct CommandRun<Cluster: CommandedCluster> {
     var nextListAt = Timestamp.zero
     /// UIDs of the pods of a drain that have been told to end.
     var terminating: Set<String> = []
-    /// The nodes that the run empties, if the cluster's scheduler should avoid them.
+    /// The nodes that a rebalancing empties.
     private var avoidedNodes: Set<String> = []
     private var announced: Set<String> = []
     private var stoppedAt: Timestamp?
@@ -91,7 +91,7 @@ struct CommandRun<Cluster: CommandedCluster> {
     mutating func start() async throws(APIError) {
         cluster.request.startedAt = now
         lastProgressAt = now
-        cluster.request.evictablePods = Set(report.pods.filter { $0.way == .eviction }.map(\.uid))
+        cluster.request.evictablePods = Set(report.pods.filter { $0.method == .eviction }.map(\.uid))
         if let drain = settings.drain {
             cluster.request.options.acceptedOutages = Set(report.downtime)
             cluster.request.evictablePods?.subtract(rebalancer.progress.unplaced.directEvictions.keys)
@@ -102,8 +102,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
         let basis = RebalanceProgress.Basis(changes: cluster.changes, limits: rebalancer.progress.limits)
         rebalancer.progress.consolidation.adopt(.success(report.plan), basis, began: now, now: now)
-        guard report.pods.contains(where: { $0.way == .eviction }) else { return }
-        // The cluster's scheduler places the replacements of evicted pods, and usually prefers empty nodes.
+        // The cluster's scheduler places new pods and the replacements of evicted ones, and may prefer empty nodes.
         avoidedNodes = Set(report.plan.freedNodes)
         // The plan has not counted on the taints that a killed run has left.
         for node in cluster.markedNodes.taintedByCommand.subtracting(avoidedNodes).sorted() {
@@ -152,9 +151,11 @@ struct CommandRun<Cluster: CommandedCluster> {
         {
             return "all pods have left"
         }
-        if let timeout = settings.timeout, now - cluster.request.startedAt > timeout { return "--timeout has passed" }
+        if hasTimedOut { return "--timeout has passed" }
         return rebalancer.progress.failures.pause == nil ? nil : rebalancer.progress.failures.lastFailure
     }
+
+    private var hasTimedOut: Bool { settings.timeout.map { now - cluster.request.startedAt > $0 } ?? false }
 
     private mutating func stop(because reason: String) {
         explainRemainingPods()
@@ -180,7 +181,7 @@ struct CommandRun<Cluster: CommandedCluster> {
 
     private mutating func hasNothingToWaitFor() async -> Bool {
         let awaited: [MoveReport.Pod] = report.pods.filter(isAwaited)
-        if awaited.isEmpty { return true }
+        if awaited.isEmpty { return await !awaitsTermination() }
         for pod in awaited where now - lastProgressAt > Self.silenceMax {
             if let reason = reasonToStay(of: pod) { sayOnce("waiting: pod \(pod.name) has not left: \(reason)") }
         }
@@ -191,7 +192,9 @@ struct CommandRun<Cluster: CommandedCluster> {
                 return engine.hasOpenSurge(pod, pod.owner.flatMap { conditions.owners[$0] })
             }
         }
-        guard isMovedByOthers == true else { return now - lastProgressAt > Self.patience }
+        guard isMovedByOthers == true else {
+            return now - lastProgressAt > Self.patience ? await !awaitsTermination() : false
+        }
         // The other run may have been killed.
         _ = await rebalancer.adoptSurges()
         return now - lastProgressAt > Self.foreignMoveMax
@@ -202,12 +205,13 @@ struct CommandRun<Cluster: CommandedCluster> {
         let unplaced: UnplacedPods = rebalancer.progress.unplaced
         if unplaced.directEvictions[pod.uid] != nil { return true }
         guard pod.isConfirmed, unplaced.refusals[pod.uid] == nil else { return false }
-        if pod.way == .stay, unplaced.delays[pod.uid]?.isLasting == true { return false }
+        if pod.method == .stay, unplaced.delays[pod.uid]?.isLasting == true { return false }
         return skip(of: pod.owner)?.until.map { $0 - now <= Self.patience } ?? true
     }
 
     /// Removes the taints of all runs, and completes the report.
     mutating func finish() async {
+        if settings.drain == nil { await findFreedNodes() }
         for node in avoidedNodes.union(cluster.markedNodes.taintedByCommand).sorted() {
             await setTaint(false, on: node)
         }
@@ -224,7 +228,7 @@ struct CommandRun<Cluster: CommandedCluster> {
 
     /// The cluster's scheduler may have placed the replacement of an evicted pod where it does not help.
     private mutating func checkSpread() async {
-        let evicted: Set<String> = Set(report.pods.filter { $0.way == .eviction }.map(\.workload))
+        let evicted = Set(report.pods.filter { $0.method == .eviction }.map(\.workload))
         let expected: [MartletSchedulingV1.Imbalance] = report.plan.imbalances.filter {
             $0.obstacle.isEmpty && evicted.contains($0.subject)
         }
@@ -247,7 +251,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         for (index, pod) in report.pods.enumerated() where !pod.hasLeft {
             if let reason = reasonToStay(of: pod) {
                 report.pods[index].reason = reason
-            } else if pod.way != .stay {
+            } else if pod.method != .stay {
                 report.pods[index].reason = "the run has ended before its move"
             }
         }
@@ -257,7 +261,11 @@ struct CommandRun<Cluster: CommandedCluster> {
         if terminating.contains(pod.uid) { return "it is still terminating" }
         let progress: RebalanceProgress = rebalancer.progress
         if let obstacle = progress.running.first(where: { $0.move.uid == pod.uid })?.obstacle?.message {
-            return pod.way == .surge && pod.to.isEmpty && !pod.reason.isEmpty ? "\(obstacle) (\(pod.reason))" : obstacle
+            return pod.method == .surge && pod.to.isEmpty && !pod.reason.isEmpty
+                ? "\(obstacle) (\(pod.reason))" : obstacle
+        }
+        if hasTimedOut, progress.running.contains(where: { $0.move.uid == pod.uid && $0.move.surges }) {
+            return "--timeout was too short for its replacement to start and pass its probation; raise it"
         }
         let delay: (message: String, isLasting: Bool)? = progress.unplaced.delays[pod.uid]
         if let other = progress.running.first(where: { $0.owner == pod.owner && $0.move.uid != pod.uid }),
@@ -266,7 +274,7 @@ struct CommandRun<Cluster: CommandedCluster> {
             return "to avoid downtime, it waits for the replacement of pod \(other.move.pod)"
         }
         if let message = delay?.message ?? skip(of: pod.owner)?.message { return message }
-        guard pod.way != .stay else { return nil }
+        guard pod.method != .stay else { return nil }
         if let message = progress.drain.cause(of: pod.name)?.explanation { return message }
         let queue: ConsolidationQueue = progress.consolidation
         let subjects: [String] = [pod.workload, "Node \(pod.from)"]

@@ -18,7 +18,7 @@ package protocol MoveConsole: Sendable {
 /// Runs `martlet drain` or `martlet rebalance` on any Kubernetes cluster.
 package struct MoveCommand {
     package enum Outcome: Sendable {
-        /// After a dry run, or if flags are missing.
+        /// After a dry run, or if flags or the strategy are missing.
         case planned
         case declined
         case executed
@@ -43,25 +43,37 @@ package struct MoveCommand {
             console.say("No node matches \(drain.nodeSelector).")
             return (MoveReport(), settings.isDryRun ? .planned : .executed)
         }
-        let mirror = ClusterMirror(client, settings.planner, time: time)
+        let strategy = try await ClusterStrategy(of: client, pluginDirectory: settings.planner.pluginDirectory)
+        let doubt = strategy.doubt(aboutPlanWith: settings.planner.strategy(for: strategy))
+        let mirror = try ClusterMirror(client, settings.planner, strategy, time: time)
         let watching: Task<Void, Never> = mirror.watch()
         let result: Result<(report: MoveReport, outcome: Outcome), APIError>
-        do throws(APIError) { result = .success(try await run(settings, mirror)) } catch { result = .failure(error) }
+        do throws(APIError) { result = .success(try await run(settings, mirror, doubt)) } catch {
+            result = .failure(error)
+        }
         // The caller closes the client next.
         watching.cancel()
         await watching.value
         return try result.get()
     }
 
+    /// - Parameter doubt: Why the plan's targets may be nodes that the cluster's strategy rejects.
     private func run(
-        _ settings: MoveSettings, _ mirror: ClusterMirror
+        _ settings: MoveSettings, _ mirror: ClusterMirror, _ doubt: String?
     ) async throws(APIError) -> (report: MoveReport, outcome: Outcome) {
         while !mirror.isComplete { try await pause() }
         let cluster = WatchedCluster(client, mirror: mirror, settings, console: console, time: time)
         try await endOpenMoves(cluster, settings)
 
         var run = try CommandRun(cluster, settings)
+        if let doubt, settings.drain == nil {
+            run.report.failure = doubt
+            return (run.report, .planned)
+        }
         try await run.prepare()
+        if doubt != nil {
+            run.report.conditions.append("where the cluster's strategy places the replacements, if anywhere")
+        }
         console.show(run.report)
         if settings.isDryRun || run.report.lacksConsent { return (run.report, .planned) }
         guard run.report.pods.isEmpty || console.confirm() else { return (run.report, .declined) }

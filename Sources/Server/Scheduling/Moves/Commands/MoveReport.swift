@@ -4,7 +4,7 @@ import Wire
 
 /// The plan of a command, and then its result.
 package struct MoveReport: Sendable {
-    package enum Way: String, Sendable {
+    package enum RemovalMethod: String, Sendable {
         /// The replacement starts first.
         case surge
         case eviction
@@ -14,9 +14,9 @@ package struct MoveReport: Sendable {
     package struct Pod: Sendable {
         package var name: PodName
         package var from: String
-        /// Empty if the plan has no target for it.
+        /// Empty if the plan has no target for it. It is only a forecast, except for a rebalancing's surge.
         package var to = ""
-        package var way: Way
+        package var method: RemovalMethod
         /// `Deployment shop/web`
         package var workload: String
         /// Why it does not surge. In a result: why it is still there.
@@ -40,7 +40,10 @@ package struct MoveReport: Sendable {
     /// What is not known, and decides whether pods can leave, or their replacements start.
     package var conditions: [String] = []
     /// What `--timeout` means for the pod that has the least time.
-    package var haste: (probation: Duration, evictsAfter: Duration)?
+    package var timeoutLimits: (probation: Duration, evictsAfter: Duration)?
+    /// The nodes of a rebalancing's plan that were seen to be empty at its end, and why the others are not free.
+    package var freedNodes: [String] = []
+    package var occupiedNodes: [(name: String, reason: String)] = []
     /// Whether a drain lacks one of the flags with which `kubectl drain` confirms a loss.
     package var lacksConsent = false
     /// Why the command has ended early.

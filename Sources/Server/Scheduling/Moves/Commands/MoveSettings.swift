@@ -30,6 +30,8 @@ package struct MoveSettings: Sendable {
     package var probation: Duration = RebalanceRequest.defaultProbation
     package var timeout: Duration?
     package var isDryRun = false
+    /// Whether a rebalancing leaves the nodes that it has freed cordoned.
+    package var cordonsFreedNodes: Bool = false
 
     package init() {}
 }

@@ -68,9 +68,8 @@ final class WatchedCluster: CommandedCluster {
         case .moved(let move, let replacement, let node): say("\(move.pod): replaced by \(replacement) on \(node)")
         case .evicted(let move): say("\(move.pod): evicted from \(move.from)")
         case .failed(_, let message): say(message)
-        case .freed(let node): if settings.drain == nil { say("node \(node): free") }
-        // The plan has shown these pods, and the result will.
-        case .stays: break
+        // The plan has shown these pods. The result shows them too, and the nodes whose pods have terminated.
+        case .stays, .freed: break
         }
     }
 

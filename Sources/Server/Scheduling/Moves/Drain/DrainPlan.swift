@@ -32,9 +32,10 @@ struct DrainPlan {
     /// - Parameters:
     ///   - began: When planning began. It takes at most a tenth of the time.
     ///   - running: The plan may not have seen their effects yet.
+    ///   - mover: A command leaves the replacements of surges to the cluster's scheduler, so they have no target.
     mutating func adopt(
         _ status: MartletSchedulingV1.SchedulingSimulationStatus, _ basis: RebalanceProgress.Basis, began: Timestamp,
-        running: [PodMove], now: Timestamp
+        running: [PodMove], mover: SurgeRecord.Mover, now: Timestamp
     ) -> [RebalanceProgress.Outcome] {
         let known = Set(kept.map(\.message))
         self.basis = basis
@@ -44,6 +45,7 @@ struct DrainPlan {
         kept = status.keptNodes.filter { $0.reason != KeptNode.Reason.moving.rawValue }
         causes = Dictionary(status.keptNodes.map { ($0.pod, $0) }) { first, _ in first }
         let isAtRest: Bool = moves.isEmpty && kept.count == status.keptNodes.count
+        if mover == .command { moves.removeAll(where: \.surges) }
         nextAt = now + max(isAtRest ? RebalanceProgress.planInterval : Self.interval, (now - began) * 9)
         let reported: [String] = [KeptNode.Reason.recentFailure, .workloadNotReady].map(\.rawValue)
         return kept.filter { !known.contains($0.message) && !reported.contains($0.reason) }

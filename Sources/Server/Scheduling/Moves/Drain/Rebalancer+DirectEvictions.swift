@@ -9,7 +9,7 @@ extension Rebalancer {
         let request: RebalanceRequest = progress.request
         for (move, why) in progress.unplaced.dueDirectly(request, now: now) {
             let open: RunningMove? = progress.running.first { $0.move.uid == move.uid }
-            let set: String? = open?.detachment?.record.setUID
+            let set = open?.replicaSetSurge?.record.setUID
             guard open?.isWaitingSurge != false,
                 let pod = await ask({ LeavingPod(move, detachedFrom: set, after: $0.departures($1), in: $0, $1) }),
                 pod.isActive, let readyMin = await readyMin(toEvict: pod, why)
@@ -27,7 +27,6 @@ extension Rebalancer {
     /// How many other pods of its workload must be ready; nil if it has to wait.
     private mutating func readyMin(toEvict pod: LeavingPod, _ why: UnplacedPods.DirectEviction) async -> Int? {
         let accepted: Set<String> = progress.request.options.acceptedOutages ?? []
-        let isPaced: Bool = progress.request.deadlines[pod.move.uid]?.isPaced == true
         var group: [LeavingPod] = []
         // The first eviction of a group strands a replacement unless the others follow.
         if case .together(let moves) = why {
@@ -35,7 +34,7 @@ extension Rebalancer {
         }
         var readyMin: Int?
         for member in group + [pod] {
-            switch progress.unplaced.way(of: member, directly: why, accepted: accepted, isPaced: isPaced) {
+            switch progress.unplaced.decision(for: member, directly: why, accepted: accepted) {
             case .eviction(let count): readyMin = count
             case .surge: return nil
             case .needed(let message), .refused(let message):

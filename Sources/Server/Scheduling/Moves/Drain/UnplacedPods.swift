@@ -2,18 +2,18 @@ import Kubernetes
 import SchedulerEngine
 import Wire
 
-/// Decides how the pods of `martlet drain` leave that have no target. Its plan and its run ask the same ``way(of:_:accepted:)``.
+/// Decides how the pods of `martlet drain` leave that surge, or have no target. Its plan and its run ask the same ``decision(for:_:accepted:)``.
 ///
-/// A workload's pods move to a target, or else surge as a ``ReplicaSetSurge``, or else are evicted. A ``MoveFailure`` rules out
+/// A workload's pods surge as a ``ReplicaSetSurge``, or else are evicted. A ``MoveFailure`` rules out
 /// one of these ways for good.
 struct UnplacedPods {
     /// How long an incomplete workload has to recover, and a controller to replace an evicted pod.
     private static let recoveryMax: Duration = .seconds(30)
     private static let reactionMax: Duration = .seconds(10)
-    /// With this many passing setbacks, a way is given up.
+    /// With this many passing failures, a way is given up.
     private static let attemptsMax: Int = 3
 
-    enum Way: Equatable {
+    enum RemovalDecision: Equatable {
         case surge
         /// - Parameter readyMin: How many other pods of the workload must be ready.
         case eviction(readyMin: Int)
@@ -37,7 +37,7 @@ struct UnplacedPods {
         var surges: Bool = true
         var getsReplacements: Bool = true
         var attempts: Int = 0
-        /// The last setback that has ruled out a way.
+        /// The last failure that has ruled out a way.
         var reason: String?
         /// Why none of its pods may leave.
         var refusal: String?
@@ -101,7 +101,7 @@ struct UnplacedPods {
     /// - Parameters:
     ///   - cause: Why the plan has no target for it.
     ///   - accepted: The outages that may happen; nil for any.
-    mutating func way(of pod: LeavingPod, _ cause: String?, accepted: Set<String>?) -> Way {
+    mutating func decision(for pod: LeavingPod, _ cause: String?, accepted: Set<String>?) -> RemovalDecision {
         noteSize(of: pod)
         let workload: Workload = workloads[pod.owner] ?? Workload()
         if let refusal = refusals[pod.move.uid] ?? workload.refusal { return .refused(refusal) }
@@ -126,7 +126,7 @@ struct UnplacedPods {
     }
 
     /// Never returns a surge.
-    func way(of pod: LeavingPod, directly why: DirectEviction, accepted: Set<String>, isPaced: Bool) -> Way {
+    func decision(for pod: LeavingPod, directly why: DirectEviction, accepted: Set<String>) -> RemovalDecision {
         if let refusal = workloads[pod.owner]?.refusal { return .refused(refusal) }
         if let lost = pod.outages.first(where: { !accepted.contains($0) }) {
             return .needed("an eviction would cause downtime of \(lost)")
@@ -135,8 +135,9 @@ struct UnplacedPods {
             return .eviction(readyMin: 0)
         }
         let needed: Int = majority(of: pod) ?? 1
-        // Evicting all but the last ready pod would not empty the node. Under a budget, it saves a round.
-        let helps: Bool = why != .overdue || pod.servingElsewhere > 0 || isPaced && getsReplacements(pod.owner)
+        // Evicting all but the last ready pod would not empty the node.
+        let canEmptyNode = pod.servingElsewhere > 0
+        let helps = why != .overdue || canEmptyNode
         return pod.serving > needed && helps
             ? .eviction(readyMin: needed) : .needed("an eviction may cause downtime of \(workload)")
     }
@@ -205,24 +206,24 @@ struct UnplacedPods {
         departures.updateValue(nil, forKey: move.uid)
     }
 
-    mutating func note(_ setback: MoveFailure, of move: PodMove, owner: String, _ message: String) {
+    mutating func note(_ moveFailure: MoveFailure, of move: PodMove, owner: String, _ message: String) {
         var workload: Workload = workloads[owner] ?? Workload()
         defer { workloads[owner] = workload }
-        if case .passing = setback {
+        if case .passing = moveFailure {
             workload.attempts += 1
             note(delay: message, isLasting: false, of: move)
             guard workload.attempts >= Self.attemptsMax else { return }
         }
         workload.attempts = 0
-        guard setback != .evictionDenied, setback == .replacementDiffers || move.hasTarget || move.surges else {
+        guard moveFailure != .evictionDenied, moveFailure == .replacementDiffers || move.hasTarget || move.surges else {
             keep(move, because: message)
             directEvictions[move.uid] = .denied
             return
         }
         workload.reason = message
         workload.hasTargets = false
-        if !move.hasTarget || setback == .replacementsFail { workload.surges = false }
-        if setback == .replacementsFail { workload.getsReplacements = false }
-        if setback == .replacementDiffers { workload.refusal = message }
+        if !move.hasTarget || moveFailure == .replacementsFail { workload.surges = false }
+        if moveFailure == .replacementsFail { workload.getsReplacements = false }
+        if moveFailure == .replacementDiffers { workload.refusal = message }
     }
 }

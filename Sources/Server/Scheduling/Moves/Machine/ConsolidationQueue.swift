@@ -39,7 +39,7 @@ struct ConsolidationQueue {
     private(set) var freedNodes: Int
     /// Why nothing could begin, and since when.
     private(set) var obstacle: (message: String, since: Timestamp)?
-    /// How many moves may run at a time. It is one after a rest or a failure, and each success adds one.
+    /// How many moves of the policy may run at a time. It is one after a rest or a failure, and each success adds one.
     private(set) var concurrency: Int = 1
     private var nextPlanAt: Timestamp = .zero
     /// Nodes from which the plan has begun to move pods.
@@ -125,7 +125,7 @@ struct ConsolidationQueue {
     // MARK: Moves
 
     /// The moves from the first nodes of the plan. A new plan may leave those half empty, so there are only few.
-    var next: [PodMove] {
+    func next(concurrency: Int) -> [PodMove] {
         let sourcesMax: Int = max(4, concurrency / 2)
         var sources: Set<String> = []
         return Array(

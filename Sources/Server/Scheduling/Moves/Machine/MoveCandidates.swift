@@ -14,15 +14,14 @@ struct MoveCandidates: Sendable {
     /// Checks moves until enough of them are possible.
     func check(in engine: inout SchedulerEngine, _ conditions: MoveConditions) -> Verdicts {
         var verdicts: Verdicts = []
-        var counts: [String: Int] = [:]
-        for move in moves where counts.values.reduce(0, +) < countMax {
-            if let owner = engine.owner(of: move) {
-                let limit: Int = move.surges ? conditions.surgesMax(of: owner) : 1
-                if counts[owner, default: 0] >= limit || skippedOwners.contains(owner) { continue }
+        var movingOwners: Set<String> = []
+        for move in moves where movingOwners.count < countMax {
+            if let owner = engine.owner(of: move), movingOwners.contains(owner) || skippedOwners.contains(owner) {
+                continue
             }
             let verdict: MoveVerdict = engine.check(move, leaving: leaving, conditions)
             verdicts.append((move, verdict))
-            if case .possible(let owner, _) = verdict { counts[owner, default: 0] += 1 }
+            if case .possible(let owner, _) = verdict { movingOwners.insert(owner) }
             if verdict == .outdated, !move.isDrain { break }
         }
         return verdicts

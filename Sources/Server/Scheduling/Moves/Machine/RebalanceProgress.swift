@@ -168,8 +168,10 @@ struct RebalanceProgress {
 
 extension RebalanceProgress {
     func candidates(now: Timestamp) -> MoveCandidates? {
-        let countMax: Int = min(consolidation.concurrency - running(in: .consolidation).count, evictionsLeft)
-        let moves: [PodMove] = consolidation.next
+        // The user of a command has seen the plan, and waits for its end.
+        let concurrency = request.mover == .command ? Self.runningMax : consolidation.concurrency
+        let countMax = min(concurrency - running(in: .consolidation).count, evictionsLeft)
+        let moves = consolidation.next(concurrency: concurrency)
         guard request.mode == .apply, countMax > 0, !moves.isEmpty, now >= nextMoveAt else { return nil }
         return MoveCandidates(
             moves: moves, countMax: countMax,
@@ -237,6 +239,10 @@ extension RebalanceProgress {
             }
             guard case .possible(let owner, let surges) = verdict else { continue }
             move.surges = surges
+            assert(!running.contains { $0.move.uid == move.uid }, "a pod has one move at a time")
+            assert(
+                !running.contains { $0.owner == owner && $0.phase == .reserved }, "a workload begins one move at a time"
+            )
             moves.append(move)
             running.append(RunningMove(move: move, owner: owner, startedAt: now))
             if !surges { evictions += 1 }
@@ -263,6 +269,7 @@ extension RebalanceProgress {
     /// Records that the eviction of a move was sent, and not rejected. Without a target, there is nothing to follow.
     mutating func noteEviction(of move: PodMove, isCertain: Bool, now: Timestamp) -> [Outcome] {
         guard let index = running.firstIndex(where: { $0.move == move }) else { return [] }
+        assert(!move.surges && running[index].phase == .reserved)
         running[index].phase = .evicted
         if isCertain { note(.tookEffect, of: move, now: now) }
         guard !move.hasTarget else { return [] }
@@ -299,23 +306,23 @@ extension RebalanceProgress {
     }
 
     /// Takes back a move whose first request was rejected, and gives it up.
-    mutating func abandon(_ move: PodMove, _ message: String, _ setback: MoveFailure, now: Timestamp) -> [Outcome] {
+    mutating func abandon(_ move: PodMove, _ message: String, _ moveFailure: MoveFailure, now: Timestamp) -> [Outcome] {
         let owner: String? = running.first { $0.move == move }?.owner
         postpone(move, because: message, now: now)
-        return reject(move, owner: owner, message, setback, now: now)
+        return reject(move, owner: owner, message, moveFailure, now: now)
     }
 
     /// Gives up the plan because of a move that has done no harm, and skips its workload or rules out its way.
     ///
     /// - Parameter owner: nil if the pod is gone.
     mutating func reject(
-        _ move: PodMove, owner: String?, _ message: String, _ setback: MoveFailure, now: Timestamp
+        _ move: PodMove, owner: String?, _ message: String, _ moveFailure: MoveFailure, now: Timestamp
     ) -> [Outcome] {
         note(.leftPlan, of: move, now: now)
         guard let owner else { return [] }
         let terms: MoveTerms = terms(of: move)
-        if terms.triesOtherWays { unplaced.note(setback, of: move, owner: owner, message) }
-        if case .passing(let duration) = setback {
+        if terms.triesOtherWays { unplaced.note(moveFailure, of: move, owner: owner, message) }
+        if case .passing(let duration) = moveFailure {
             failures.skip(owner, message, until: now + duration)
         } else if !terms.triesOtherWays {
             failures.skip(owner, message, until: now + terms.skipDuration)
@@ -378,14 +385,15 @@ extension RebalanceProgress {
         store(.surging(surge), at: index, now: now)
     }
 
-    mutating func update(_ detachment: ReplicaSetSurge, now: Timestamp) {
-        guard let index = running.firstIndex(where: { $0.move == detachment.record.move }) else { return }
-        store(.detached(detachment), at: index, now: now)
+    mutating func update(_ replicaSetSurge: ReplicaSetSurge, now: Timestamp) {
+        guard let index = running.firstIndex(where: { $0.move == replicaSetSurge.record.move }) else { return }
+        store(.detached(replicaSetSurge), at: index, now: now)
     }
 
     private mutating func store(_ phase: RunningMove.Phase, at index: Int, now: Timestamp) {
+        assert(running[index].move.surges)
         running[index].phase = phase
-        if let obstacle = running[index].obstacle, obstacle.setback == nil { return }
+        if let obstacle = running[index].obstacle, obstacle.moveFailure == nil { return }
         lastSurges[running[index].move.pod.namespace] = now
     }
 
@@ -442,7 +450,8 @@ extension RebalanceProgress {
             else { return [outcome] }
             consolidation.noteFree(move.from, now: now)
             return [outcome, .freed(node: move.from)]
-        case .giveUp(let message, let setback): return reject(move, owner: entry.owner, message, setback, now: now)
+        case .giveUp(let message, let moveFailure):
+            return reject(move, owner: entry.owner, message, moveFailure, now: now)
         case .fail(_, let message) where terms.triesOtherWays || move.surges && !terms.pausesAfterFailedSurge:
             return reject(move, owner: entry.owner, message, .replacementsFail, now: now)
         case .fail(let cause, let message):

@@ -9,14 +9,14 @@ import Wire
 struct MoveRejection: Error {
     var cause: APIError
     var message: String
-    var setback: MoveFailure
+    var moveFailure: MoveFailure
 
     /// - Parameter predicate: What cannot happen to the pod.
-    fileprivate init(_ move: PodMove, _ predicate: String, _ cause: APIError, _ setback: MoveFailure) {
+    fileprivate init(_ move: PodMove, _ predicate: String, _ cause: APIError, _ moveFailure: MoveFailure) {
         self.cause = cause
         message = "pod \(move.pod) \(predicate): \(cause.message)"
         // The pod may just have been deleted.
-        self.setback = cause.isNotFound ? .passing(.seconds(10)) : setback
+        self.moveFailure = cause.isNotFound ? .passing(.seconds(10)) : moveFailure
     }
 }
 

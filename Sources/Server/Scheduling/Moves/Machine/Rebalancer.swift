@@ -171,15 +171,17 @@ struct Rebalancer<Cluster: RebalancedCluster> {
             do throws(APIError) {
                 let status = try await cluster.plan(basis.limits, for: progress.request)
                 let running: [PodMove] = progress.running.map(\.move)
-                report(progress.drain.adopt(status, basis, began: began, running: running, now: now))
+                report(
+                    progress.drain.adopt(
+                        status, basis, began: began, running: running, mover: progress.request.mover, now: now))
             } catch {
                 progress.drain.retry(after: now)
                 cluster.warn("no plan can be made for the cordoned nodes: \(error.message)")
             }
         }
         await evictDirectly()
-        if let candidates = progress.drainCandidates(now: now) { await begin(candidates) }
         await moveUnplacedPods()
+        if let candidates = progress.drainCandidates(now: now) { await begin(candidates) }
     }
 
     private mutating func begin(_ candidates: MoveCandidates) async {
@@ -208,7 +210,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
             } catch {
                 if awaitsQuota(move, after: error.cause) { continue }
                 guard let owner = await ask({ engine, _ in engine.owner(of: move) }) else { return nil }
-                report(progress.reject(move, owner: owner, error.message, error.setback, now: now))
+                report(progress.reject(move, owner: owner, error.message, error.moveFailure, now: now))
                 return nil
             }
         }

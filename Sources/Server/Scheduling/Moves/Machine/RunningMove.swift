@@ -27,8 +27,8 @@ struct RunningMove: Equatable, Sendable {
             .fail(.notAvailable, "the replacement of pod \(move.pod) cannot start: \(reason)")
         }
 
-        static func stays(_ move: PodMove, _ reason: String, _ setback: MoveFailure) -> Step {
-            .giveUp("pod \(move.pod) has not moved, because \(reason)", setback)
+        static func stays(_ move: PodMove, _ reason: String, _ moveFailure: MoveFailure) -> Step {
+            .giveUp("pod \(move.pod) has not moved, because \(reason)", moveFailure)
         }
 
         /// - Parameter age: Of the move.
@@ -73,13 +73,15 @@ struct RunningMove: Equatable, Sendable {
     var lastRead: Read?
 
     var surge: Surge? { if case .surging(let surge) = phase { surge } else { nil } }
-    var detachment: ReplicaSetSurge? { if case .detached(let detachment) = phase { detachment } else { nil } }
-    var lease: SurgeLease? { surge?.lease ?? detachment?.lease }
+    var replicaSetSurge: ReplicaSetSurge? {
+        if case .detached(let replicaSetSurge) = phase { replicaSetSurge } else { nil }
+    }
+    var lease: SurgeLease? { surge?.lease ?? replicaSetSurge?.lease }
     /// What the old pod of a surge is waiting for, besides its replacement's start.
-    var obstacle: SurgeObstacle? { surge?.obstacle ?? detachment?.obstacle }
+    var obstacle: SurgeObstacle? { surge?.obstacle ?? replicaSetSurge?.obstacle }
 
     /// Whether it is a surge that is neither being completed nor undone.
-    var isWaitingSurge: Bool { surge?.phase == .starting || detachment?.phase == .starting || obstacle != nil }
+    var isWaitingSurge: Bool { surge?.phase == .starting || replicaSetSurge?.phase == .starting || obstacle != nil }
 
     /// Its name, once it has a node.
     var replacement: String? {

@@ -10,36 +10,36 @@ import Wire
 extension Rebalancer {
     /// Takes the pod of a move that has just begun from its ReplicaSet.
     mutating func detach(_ move: PodMove) async {
-        var detachment: ReplicaSetSurge?
+        var replicaSetSurge: ReplicaSetSurge?
         do throws(APIError) {
             guard let old = try await cluster.client.pod(named: move.pod), old.metadata.uid == move.uid,
                 let set = try await cluster.client.replicaSet(of: old)
             else { return progress.postpone(move, because: "pod \(move.pod) has changed", now: now) }
             let pods: [CoreV1.Pod] = try await cluster.client.pods(of: set)
             let new: ReplicaSetSurge = ReplicaSetSurge(ReplicaSetSurgeRecord(move, of: set, pods: pods), startedAt: now)
-            detachment = new
+            replicaSetSurge = new
             try await patch(old, new.record.detaching(old, from: set, lease: new.lease.renewal(now: now)))
         } catch {
             let message: String = "pod \(move.pod) cannot be detached from its ReplicaSet: \(error.message)"
             if error.isNotFound || error.isConflict {
                 return progress.postpone(move, because: message, now: now)
             }
-            if detachment == nil || error.isRejection {
-                let setback: MoveFailure =
+            if replicaSetSurge == nil || error.isRejection {
+                let moveFailure: MoveFailure =
                     error.isRejection && error.code != 429 ? .tryNextMethod : .passing(.seconds(10))
-                return report(progress.abandon(move, message, setback, now: now))
+                return report(progress.abandon(move, message, moveFailure, now: now))
             }
             cluster.warn("it is not known whether pod \(move.pod) was detached: \(error.message)")
-            detachment?.phase = .requested
+            replicaSetSurge?.phase = .requested
         }
-        if let detachment { progress.update(detachment, now: now) }
+        if let replicaSetSurge { progress.update(replicaSetSurge, now: now) }
     }
 
     /// Returns the result if the move is over.
     mutating func advance(
-        _ detachment: inout ReplicaSetSurge, _ surroundings: SurgeSurroundings
+        _ replicaSetSurge: inout ReplicaSetSurge, _ surroundings: SurgeSurroundings
     ) async throws(APIError) -> RunningMove.Step? {
-        let record: ReplicaSetSurgeRecord = detachment.record
+        let record = replicaSetSurge.record
         let move: PodMove = record.move
         var pods: [CoreV1.Pod]?
         do throws(APIError) {
@@ -57,11 +57,12 @@ extension Rebalancer {
             old: old, pods: pods ?? [], failedNodes: failed, owner: cluster.owners?[record.setUID],
             isSourceHealthy: surroundings.isSourceHealthy, isWanted: progress.terms(of: move).isWanted,
             probation: progress.request.probation(of: move, now: now))
-        switch detachment.step(observation, now: now) {
+        switch replicaSetSurge.step(observation, now: now) {
         case .wait: break
         case .end(let step): return step
-        case .evict(let new): await evict(for: new, &detachment)
-        case .renew(let old): try await patch(old, record.renewal(of: old, lease: detachment.lease.renewal(now: now)))
+        case .evict(let new): await evict(for: new, &replicaSetSurge)
+        case .renew(let old):
+            try await patch(old, record.renewal(of: old, lease: replicaSetSurge.lease.renewal(now: now)))
         // The ReplicaSet would have taken the pod with it.
         case .giveBack(let old, _) where pods == nil: try await delete(old)
         case .giveBack(let old, let replacements): try await giveBack(old, discarding: replacements, record)
@@ -69,20 +70,20 @@ extension Rebalancer {
         return nil
     }
 
-    private mutating func evict(for new: CoreV1.Pod, _ detachment: inout ReplicaSetSurge) async {
-        let move: PodMove = detachment.record.move
-        detachment.phase = await outageObstacle(to: move, replacedBy: new).map { .blocked($0) } ?? .proven
-        guard detachment.phase == .proven else { return }
+    private mutating func evict(for new: CoreV1.Pod, _ replicaSetSurge: inout ReplicaSetSurge) async {
+        let move = replicaSetSurge.record.move
+        replicaSetSurge.phase = await outageObstacle(to: move, replacedBy: new).map { .blocked($0) } ?? .proven
+        guard replicaSetSurge.phase == .proven else { return }
         switch await evict(move, nil) {
         case .evicted, .notInTurn: break
         case .unknown:
-            detachment.phase = .blocked(SurgeObstacle("its eviction gets no response", then: .evictionDenied))
+            replicaSetSurge.phase = .blocked(SurgeObstacle("its eviction gets no response", then: .evictionDenied))
         case .rejected(let error):
             if error.isNotFound || error.isConflict { return }
             let reason: String = "it cannot be evicted: \(error.message)"
             // An operator that has denied the eviction may remove the pod itself, so the replacement stays for now.
             let waits: Bool = error.code == 429 && progress.terms(of: move).waitsForWebhooks
-            detachment.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .evictionDenied))
+            replicaSetSurge.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .evictionDenied))
         }
     }
 

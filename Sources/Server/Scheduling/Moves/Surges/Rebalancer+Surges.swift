@@ -46,15 +46,14 @@ extension Rebalancer {
                 return (pod.mobility.ownerName, engine.podUIDs(ofOwner: uid, conditions), isSurging)
             })
         else { return progress.postpone(move, because: "the scheduler is stopping", now: now) }
-        // The name of the first replacement decides which process moves the ReplicaSet's pods.
-        let isFirst: Bool = !progress.running.contains { $0.owner == uid && $0.surge != nil }
-        let replacement: String = SurgeRecord.replacementName(inSet: name, podUIDs: isFirst ? pods : pods + [move.uid])
+        // The name of the replacement decides which process moves the ReplicaSet's pods.
+        let replacement = SurgeRecord.replacementName(inSet: name, podUIDs: pods)
         let record = SurgeRecord(
             move: move, replacement: replacement, setName: name, setUID: uid, mover: progress.request.mover)
         let changed = "the workload of pod \(move.pod) has changed"
         var surge = Surge(record, startedAt: now)
         do throws(APIError) {
-            guard !name.isEmpty, !isFirst || !isSurging else {
+            guard !name.isEmpty, !isSurging else {
                 return progress.postpone(move, because: changed, now: now)
             }
             let set = try await cluster.client.get(AppsV1.ReplicaSet.self, namespace: move.pod.namespace, name: name)
@@ -94,12 +93,12 @@ extension Rebalancer {
                 }
                 progress.update(surge, now: now)
                 if let end { report(progress.end(.surging(surge), with: end, now: now)) }
-            } else if var detachment = entry.detachment {
+            } else if var replicaSetSurge = entry.replicaSetSurge {
                 let end: RunningMove.Step? = await delaying(entry.move) { this throws(APIError) in
-                    try await this.advance(&detachment, surroundings)
+                    try await this.advance(&replicaSetSurge, surroundings)
                 }
-                progress.update(detachment, now: now)
-                if let end { report(progress.end(.detached(detachment), with: end, now: now)) }
+                progress.update(replicaSetSurge, now: now)
+                if let end { report(progress.end(.detached(replicaSetSurge), with: end, now: now)) }
             }
         }
     }
@@ -173,7 +172,7 @@ extension Rebalancer {
         let move: PodMove = surge.record.move
         surge.phase = await outageObstacle(to: move, replacedBy: new).map { .blocked($0) } ?? .proven
         guard surge.phase == .proven else { return }
-        var refused: (text: String, setback: MoveFailure) = ("it cannot be evicted", .evictionDenied)
+        var refused: (text: String, moveFailure: MoveFailure) = ("it cannot be evicted", .evictionDenied)
         do throws(APIError) {
             do throws(APIError) { try await cluster.evict(move, isDryRun: true) } catch {
                 guard error.code == 429, progress.terms(of: move).waitsForWebhooks else { throw error }
@@ -188,7 +187,7 @@ extension Rebalancer {
             let waits: Bool = error.code == 429 && progress.terms(of: move).waitsForWebhooks
             surge.phase = .blocked(SurgeObstacle(reason, then: waits ? nil : .tryNextMethod))
             guard error.isRejection else { throw error }
-            if error.code != 429 { surge.phase = .undoing(result: .stays(move, reason, refused.setback)) }
+            if error.code != 429 { surge.phase = .undoing(result: .stays(move, reason, refused.moveFailure)) }
         }
     }
 

@@ -111,8 +111,8 @@ struct ReplicaSetSurge: Equatable, Sendable {
             return new?.unschedulability == nil ? .starting : .unschedulable
         }
         guard case .blocked(let obstacle) = phase else { return .proven }
-        guard waited > SurgeObstacle.durationMax, let setback = obstacle.setback else { return phase }
-        return .undoing(result: .stays(move, obstacle.message, setback), since: now)
+        guard waited > SurgeObstacle.durationMax, let moveFailure = obstacle.moveFailure else { return phase }
+        return .undoing(result: .stays(move, obstacle.message, moveFailure), since: now)
     }
 
     private func notDetached(now: Timestamp) -> Action {

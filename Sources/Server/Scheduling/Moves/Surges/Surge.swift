@@ -119,8 +119,10 @@ struct Surge: Equatable, Sendable {
         guard let waited = probation.passedFor(now: now) else { return .starting }
         let incomplete: SurgeObstacle = SurgeObstacle("its workload is not fully ready", then: .tryNextMethod)
         guard seen.old != nil, let obstacle = seen.isComplete ? obstacle : incomplete else { return .proven }
-        guard waited > SurgeObstacle.durationMax, let setback = obstacle.setback else { return .blocked(obstacle) }
-        return .undoing(result: .stays(move, obstacle.message, setback))
+        guard waited > SurgeObstacle.durationMax, let moveFailure = obstacle.moveFailure else {
+            return .blocked(obstacle)
+        }
+        return .undoing(result: .stays(move, obstacle.message, moveFailure))
     }
 
     /// Keeps the extra pod only if its workload needs it.

@@ -4,10 +4,10 @@ struct SurgeObstacle: Equatable, Sendable {
 
     let message: String
     /// What follows after ``durationMax``; nil for a 429 that is awaited without a limit.
-    let setback: MoveFailure?
+    let moveFailure: MoveFailure?
 
-    init(_ message: String, then setback: MoveFailure?) {
+    init(_ message: String, then moveFailure: MoveFailure?) {
         self.message = message
-        self.setback = setback
+        self.moveFailure = moveFailure
     }
 }

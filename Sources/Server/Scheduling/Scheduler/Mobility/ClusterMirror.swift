@@ -9,8 +9,12 @@ import Wire
 /// An engine that follows the objects of any Kubernetes cluster, and places no pods. Only one task uses it.
 package final class ClusterMirror {
     package struct Settings: Sendable {
-        package var strategy: String = PluginHost.builtInID
+        /// What the user has named; nil for the cluster's strategy.
+        package var strategy: PlanStrategy?
+        /// Replaces the strategy's settings.
         package var config: [UInt8]?
+        /// For a cluster whose strategy is the standard one, or is not known.
+        package var usualStrategy: PlanStrategy = .builtIn
         package var pricing: NodePricing = NodePricing()
         /// Further schedulers whose pods may move.
         package var schedulerNames: Set<String> = []
@@ -18,6 +22,13 @@ package final class ClusterMirror {
         package var ignoresBudgets: Bool = false
 
         package init() {}
+
+        /// The strategy that chooses the targets.
+        package func strategy(for cluster: ClusterStrategy) -> PlanStrategy {
+            var chosen = strategy ?? cluster.planStrategy ?? usualStrategy
+            if let config { chosen.config = config }
+            return chosen
+        }
     }
 
     /// The usage of pods is read again after this time.
@@ -35,6 +46,7 @@ package final class ClusterMirror {
     private let client: any APIClient
     private let feeds: ClusterFeeds = ClusterFeeds(strategy: PluginHost.builtInID, owners: OwnerFeeds())
     private let settings: Settings
+    private let clusterStrategy: ClusterStrategy
     private let time: any TimeSource
     private let advisor: AdvisorEngine
     private let strategies: SimulatedStrategies
@@ -42,13 +54,21 @@ package final class ClusterMirror {
     private var updates: UInt64 = 0
     private var usage: (readAt: Duration, values: ClusterUsage, failure: String?)?
 
-    package init(_ client: any APIClient, _ settings: Settings, time: any TimeSource) {
+    package init(
+        _ client: any APIClient, _ settings: Settings, _ clusterStrategy: ClusterStrategy, time: any TimeSource
+    ) throws(APIError) {
+        self.clusterStrategy = clusterStrategy
         self.client = client
         self.settings = settings
         self.time = time
         let plugins = PluginLoader.martlet(directory: settings.pluginDirectory)
         advisor = AdvisorEngine(time: time, plugins: plugins, calls: StrategyCalls(), mayLoad: false)
         strategies = SimulatedStrategies(plugins: plugins, time: time)
+        // Its filter is asked again before each move.
+        guard case .known(let own, filters: true) = clusterStrategy else { return }
+        do throws(PluginRefusal) { advisor.use(try plugins.loadContained(own.id, config: own.config)) } catch {
+            throw .unusableStrategy(error)
+        }
     }
 
     /// Watches until the returned task is cancelled.
@@ -118,9 +138,11 @@ package final class ClusterMirror {
         if limits.drainedNodes.isEmpty, !limits.options.balances, snapshot.contents.usage == ClusterUsage() {
             snapshot.usageFailure = snapshot.usageFailure ?? "the cluster has none; install metrics-server"
         }
+        let strategy = settings.strategy(for: clusterStrategy)
         var simulation = SimulationRequest(limits)
-        simulation.strategy = settings.strategy
-        simulation.config = settings.config
+        simulation.strategy = strategy.id
+        simulation.config = strategy.config
+        simulation.consolidation?.sharesStrategy = strategy == clusterStrategy.planStrategy
         return try snapshot.simulate(simulation, with: try strategies.host(for: simulation, snapshot, StrategyCalls()))
     }
 

@@ -102,7 +102,6 @@ struct ObservedOwner: Sendable {
             if let rollout = owner.parent.flatMap({ deployments[$0] }) {
                 owner.canSurge = rollout.surgesMax > 0
                 owner.startSecondsMax = max(rollout.progressDeadlineSeconds, set.probeSeconds)
-                owner.surgesMax = max(1, rollout.surgesMax)
                 if rollout.replacesPods { owner.isSuperseded = true }
                 if !rollout.isObserved || rollout.replicas != owner.replicas { owner.isSettled = false }
             }

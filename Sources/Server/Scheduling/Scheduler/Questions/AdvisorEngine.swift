@@ -37,6 +37,9 @@ final class AdvisorEngine {
         engine = SchedulerEngine(.init(deviceSelectors: selectors), strategy: host)
     }
 
+    /// For a cluster whose policy is not followed.
+    func use(_ strategy: any PluginStrategy) { host.activate(strategy) }
+
     /// Applies the changes since the last call.
     func applyUpdates(from feeds: ClusterFeeds) { apply(from: feeds) { _ in } }
 

@@ -140,7 +140,7 @@ extension MartletSchedulingV1.LossCheck {
         let loss = "the loss of \(domain) \(worst) would leave \(pendingPods.counting("pod")) pending"
         message =
             check.pendingPods.first.map { "\(loss), such as \($0)" }
-            ?? "the pods of any one \(domain) would fit on the other nodes in use"
+            ?? "the pods of any one \(domain) would fit on the other nodes\(check.countsEmptyNodes ? "" : " in use")"
     }
 }
 

@@ -1,7 +1,7 @@
 public import APIClient
 public import APIErrors
 public import Kubernetes
-import SchedulerEngine
+public import SchedulerEngine
 import StrategyHost
 public import Wire
 
@@ -62,17 +62,18 @@ public final class StoredCluster {
         /// The names of the nodes that have a price.
         public var pricedNodes: Set<String> { Set(snapshot.pricing.prices(of: snapshot.contents.nodes).keys) }
 
-        /// The number of nodes that have no workload and do not run the control plane.
-        public var idleNodeCount: Int {
+        /// The nodes that have no workload and do not run the control plane.
+        public var emptyNodes: [String] {
             let inUse = Set(snapshot.contents.pods.filter(\.keepsNodeInUse).compactMap(\.nodeName))
-            return snapshot.contents.nodes.count { !$0.isControlPlane && !inUse.contains($0.name) }
+            return snapshot.contents.nodes.filter { !$0.isControlPlane && !inUse.contains($0.name) }.map(\.name)
+                .sorted()
         }
 
         /// Like ``StoredCluster/simulate(_:)``.
         ///
-        /// - Parameter assumingRemedies: Whether a plan ignores all obstacles that have a remedy.
+        /// - Parameter adjust: Sets the limits of a plan that the API lacks.
         public func simulate(
-            _ spec: MartletSchedulingV1.SchedulingSimulationSpec, assumingRemedies: Bool = false
+            _ spec: MartletSchedulingV1.SchedulingSimulationSpec, adjust: (inout ConsolidationLimits) -> Void = { _ in }
         ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
             let templates: [CoreV1.Pod] = spec.pods.map { group in
                 CoreV1.Pod {
@@ -82,7 +83,10 @@ public final class StoredCluster {
                 }
             }
             var request = try SimulationRequest(spec, templates: templates)
-            request.consolidation?.options.assumesRemedies = assumingRemedies
+            if var limits = request.consolidation {
+                adjust(&limits)
+                request.consolidation = limits
+            }
             return try snapshot.simulate(request, with: try strategies.host(for: request, snapshot, StrategyCalls()))
         }
     }

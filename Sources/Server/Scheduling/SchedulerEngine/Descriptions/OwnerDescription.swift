@@ -20,8 +20,6 @@ public struct OwnerDescription: Equatable, Sendable {
     public var parent: String?
     /// How long a new pod may take to become ready, by its Deployment's progress deadline and by its probes.
     public var startSecondsMax = 300
-    /// Its Deployment's `maxSurge` in pods, and at least one.
-    public var surgesMax: Int = 1
     /// metadata.generation.
     public var generation = 0
     public var minReadySeconds = 0

@@ -15,9 +15,6 @@ public struct MoveConditions: Sendable {
         self.owners = owners
         self.nowSeconds = nowSeconds
     }
-
-    /// How many pods of a controller may begin to surge together.
-    public func surgesMax(of owner: String) -> Int { options.isExplicitDrain ? owners[owner]?.surgesMax ?? 1 : 1 }
 }
 
 /// Whether a move can begin now.
@@ -52,9 +49,8 @@ extension SchedulerEngine {
         let pod: PodDescription = entry.description
         let owner: OwnerDescription? = conditions.owners[uid]
         let surges: Bool = pod.surgeObstacle(owner) == nil
-        let begun: [Reservations.Place] = reservations.places.values.filter { $0.owner == uid }
-        let countMax: Int = surges && begun.allSatisfy(\.move.surges) ? conditions.surgesMax(of: uid) : 1
-        guard begun.count < countMax, reservations.places[move.uid] == nil, !hasOpenSurge(pod, owner) else {
+        let isBusy = reservations.places.values.contains { $0.owner == uid }
+        guard !isBusy, reservations.places[move.uid] == nil, !hasOpenSurge(pod, owner) else {
             return .workloadBusy
         }
         var outages: Outages = Outages()
@@ -72,11 +68,22 @@ extension SchedulerEngine {
         guard fits(successor(of: entry, like: nil), on: target, without: entry) else {
             return .blocked("pod \(move.pod) does not fit on \(move.to) now")
         }
+        guard strategyAccepts(successor(of: entry, like: nil), on: target) else {
+            return .blocked("the strategy does not accept pod \(move.pod) on \(move.to) now")
+        }
         addRelevantLabels(replacement?.interPodRules.labelKeys ?? [])
         if replacement != nil, !fits(successor(of: entry, like: replacement), on: target, without: entry) {
             return .rejected(owner: uid, "the replacement of pod \(move.pod) would not fit on \(move.to)")
         }
         return .possible(owner: uid, surges: surges)
+    }
+
+    /// The strategy is asked only about nodes that pass the other filters.
+    private mutating func strategyAccepts(_ pod: PodEntry, on node: Int) -> Bool {
+        guard strategy.narrows else { return true }
+        let cache = evaluate(pod.podClass)
+        guard cache.feasible[node] != 0 else { return true }
+        return narrow(pod.podClass, cache) && cache.feasible[node] != 0
     }
 
     /// Whether one of these nodes has a workload.

@@ -41,6 +41,8 @@ public struct ConsolidationLimits: Equatable, Sendable {
     public var evictablePods: Set<String>?
     /// Whether the scheduler keeps the target of an evicted pod for its replacement. A command has no such control.
     public var reservesTargets: Bool = true
+    /// Whether the cluster's scheduler has the plan's strategy. Otherwise it is assumed to have Kubernetes' default scores.
+    public var sharesStrategy: Bool = false
     /// If there are any, the plan moves pods off these nodes, and does nothing else.
     public var drainedNodes: Set<String> = []
     public var options = PlanOptions()

@@ -1,5 +1,5 @@
-// A command cannot choose the node of an evicted pod's replacement. So it plans an eviction only if a scheduler with
-// Kubernetes' default scores would serve the plan by itself.
+// A command cannot choose the node of an evicted pod's replacement. So it plans an eviction only if the cluster's
+// scheduler would serve the plan by itself.
 
 extension ConsolidationPlanner {
     mutating func keepToScheduler(_ pod: PodEntry, _ cache: ClassCache, _ found: inout Candidates) {
@@ -8,7 +8,8 @@ extension ConsolidationPlanner {
         let feasible: [Int] = engine.table.nodes.indices.filter { cache.feasible[$0] != 0 }
         let likely: [Int] =
             limits.options.balances
-            ? bestByDefault(of: feasible, for: pod, cache) : feasible.filter { attractsPods($0) }
+            ? favorites(among: feasible, for: pod, cache)
+            : emptyFavorites(among: feasible, over: found.nodes, pod, cache)
         let allowed: Set<Int> = Set(found.nodes)
         guard let other = likely.first(where: { !allowed.contains($0) }) else {
             if !likely.isEmpty { found.nodes = likely }
@@ -21,8 +22,21 @@ extension ConsolidationPlanner {
         found = Candidates(nodes: [], cause: KeptNode.Cause(.noSurge, pod: pod.description.name, text))
     }
 
-    private mutating func bestByDefault(of nodes: [Int], for pod: PodEntry, _ cache: ClassCache) -> [Int] {
-        guard let scores = engine.kubernetesTotals(pod.podClass, cache, ScoreWeights()) else { return nodes }
+    /// The empty nodes that the scheduler may prefer to all targets. Kubernetes' default scores usually do.
+    private mutating func emptyFavorites(
+        among nodes: [Int], over targets: [Int], _ pod: PodEntry, _ cache: ClassCache
+    ) -> [Int] {
+        let empty = nodes.filter { attractsPods($0) }
+        guard limits.sharesStrategy, !empty.isEmpty else { return empty }
+        return favorites(among: empty + targets, for: pod, cache).filter(empty.contains)
+    }
+
+    /// The nodes to which the scheduler gives the highest score.
+    private mutating func favorites(among nodes: [Int], for pod: PodEntry, _ cache: ClassCache) -> [Int] {
+        let totals =
+            limits.sharesStrategy
+            ? engine.totals(pod.podClass, cache) : engine.kubernetesTotals(pod.podClass, cache, ScoreWeights())
+        guard let scores = totals else { return nodes }
         let highest: Int32 = nodes.reduce(.min) { max($0, scores[$1]) }
         return nodes.filter { scores[$0] == highest }
     }

@@ -77,14 +77,14 @@ struct ConsolidationPlanner: ~Copyable {
 
     mutating func run() {
         guard limits.drainedNodes.isEmpty else { return drain() }
-        let before: (node: LossCheck, zone: LossCheck?) = checkLosses(countingEmptyNodes: true)
+        let before = checkLosses()
         if !limits.options.balances { makeRoomForWaitingPods() }
         if limits.options.survivesNodeLoss { podsAtRiskMax = podsAtRisk() }
         if limits.options.balances { balance() } else { pack() }
         plan.openedNodes = nodesInUse.filter { !wasInUse[$0] }.compactMap { engine.nodeName(at: $0) }
         plan.risks = risks()
         (plan.nodeLoss, plan.zoneLoss) =
-            plan.moves.isEmpty ? before : checkLosses(countingEmptyNodes: limits.options.balances)
+            plan.moves.isEmpty ? before : checkLosses()
         plan.nodeLoss?.survivesBefore = before.node.survives
         plan.zoneLoss?.survivesBefore = before.zone?.survives ?? false
     }

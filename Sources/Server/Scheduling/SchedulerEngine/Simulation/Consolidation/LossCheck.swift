@@ -5,15 +5,16 @@ public struct LossCheck: Equatable, Sendable {
     public var pendingPods: [PodName] = []
     /// The result without the plan.
     public var survivesBefore = false
+    public var countsEmptyNodes: Bool = false
 
     public var survives: Bool { pendingPods.isEmpty }
 }
 
 extension ConsolidationPlanner {
-    /// - Parameter countingEmptyNodes: False to assume that an autoscaler removes them.
-    mutating func checkLosses(countingEmptyNodes: Bool) -> (node: LossCheck, zone: LossCheck?) {
+    /// Unless the plan balances, empty nodes count as removed.
+    mutating func checkLosses() -> (node: LossCheck, zone: LossCheck?) {
         let nodes: [Int] = nodesInUse
-        let others: [Int] = countingEmptyNodes ? Array(engine.table.nodes.indices) : nodes
+        let others: [Int] = limits.options.balances ? Array(engine.table.nodes.indices) : nodes
         let byNode: LossCheck = worst(of: Dictionary(grouping: nodes) { engine.nodeName(at: $0) ?? "" }, among: others)
         guard engine.table.zoneCount > 1 else { return (byNode, nil) }
         let zones = Dictionary(grouping: others) { engine.table.nodes[$0]?.description.zone ?? "" }
@@ -48,6 +49,7 @@ extension ConsolidationPlanner {
             let pending: [PodName] = pendingPods(afterLosing: lost, others: healthy.filter { !lost.contains($0) })
             if pending.count > result.pendingPods.count { result = LossCheck(worst: name, pendingPods: pending) }
         }
+        result.countsEmptyNodes = limits.options.balances
         return result
     }
 

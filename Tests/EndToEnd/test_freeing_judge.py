@@ -1,0 +1,175 @@
+"""The drain judge for clusters that have swapped their strategy, whose pods stop slowly, and where Jobs keep arriving.
+
+A drain leaves about as many nodes in use as `kubectl drain`. A rebalancing frees what `advise` and its plan have said,
+and each node that it lists is empty when it exits. Neither puts a pod on a node that the strategy rejects.
+"""
+
+import contextlib
+import itertools
+import json
+import random
+import re
+import shutil
+import subprocess
+import time
+
+import pytest
+
+import own_strategy
+from kubectl import Kubectl
+from moving import PODS, POLICY, TERMINATION_DELAY, Cluster
+from plane import BIN, ControlPlane
+from seeds import seeds
+from upstream import COMPONENTS, MixedCluster, needs_kubernetes
+from waiting import PATIENCE_SECONDS, eventually
+
+NODES = 8
+#: The strategy `own` rejects them. They have pods from before the swap.
+MARKED = {"node-1", "node-2", "node-3"}
+SEEDS = seeds([1])
+
+
+class Story(Cluster):
+    """A cluster whose pods were placed by one strategy, and that now has `strategy`."""
+
+    def __init__(self, stack, folder, seed, strategy, placed_by):
+        installed = folder / "plugins"
+        installed.mkdir(0o755, parents=True)
+        own_strategy.install(installed, rejects="marked")
+        # The server's files may get another owner, whose libraries the commands would not run.
+        self.plugins = shutil.copytree(installed, folder.with_suffix(".plugins"))
+        if strategy == "kubernetes":
+            plane = stack.enter_context(contextlib.closing(MixedCluster(folder)))
+            for name in COMPONENTS:
+                plane.use(name, "kubernetes")
+            plane.start_nodes(NODES)
+            self.kubeconfig = folder / "admin.conf"
+        else:
+            plane = ControlPlane(folder, "--simulated-nodes", str(NODES), "--plugin-dir", str(installed)).start()
+            stack.callback(plane.kill)
+            self.kubeconfig = plane.kubeconfig
+        super().__init__(plane)
+        self.await_nodes(NODES)
+        if strategy != "kubernetes":
+            self.swap(placed_by)
+        chance = random.Random(seed)
+        for number in range(chance.randint(6, 8)):
+            slow = {TERMINATION_DELAY: "6s"} if number % 2 else None
+            cpu = f"{chance.choice([200, 300, 400])}m"
+            self.run(f"web-{number}", cpu, chance.randint(1, 2), kind="deployments", annotations=slow)
+        if strategy != "kubernetes":
+            for node in MARKED:
+                self.must("PATCH", f"/api/v1/nodes/{node}", {"metadata": {"labels": {own_strategy.MARK: "true"}}})
+            self.swap(strategy)
+        self.rejected = MARKED if strategy == "own" else set()
+        self.earlier = {pod["metadata"]["uid"] for pod in self.pods()}
+
+    def swap(self, strategy):
+        self.must("PATCH", POLICY, {"spec": {"strategy": strategy}})
+        eventually(lambda: self.must("GET", POLICY)["status"]["active"]["id"] == strategy)
+
+    def command(self, *words):
+        return [BIN / "martlet", *words, "--kubeconfig", self.kubeconfig]
+
+    def occupied(self):
+        """Includes the nodes whose pods are terminating."""
+        return {pod["spec"].get("nodeName") for pod in self.must("GET", PODS)["items"]} - {None}
+
+    def marks(self):
+        """The cordoned nodes, and those with a taint of Martlet's."""
+        nodes = {node["metadata"]["name"]: node["spec"] for node in self.must("GET", "/api/v1/nodes")["items"]}
+        cordoned = {name for name, spec in nodes.items() if spec.get("unschedulable")}
+        return cordoned, {name for name, spec in nodes.items() if "martlet.dev" in str(spec.get("taints"))}
+
+    def add_job(self, name, **spec):
+        template = {
+            "metadata": {"labels": {"app": name}, "annotations": {"simulated.martlet.dev/run-duration": "1h"}},
+            "spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "task"}], **spec},
+        }
+        job = {"metadata": {"name": name}, "spec": {"template": template}}
+        self.must("POST", "/apis/batch/v1/namespaces/default/jobs", job)
+
+    def assert_filter_is_obeyed(self):
+        new = [pod for pod in self.pods() if pod["metadata"]["uid"] not in self.earlier]
+        assert not {pod["spec"].get("nodeName") for pod in new} & self.rejected
+
+
+@pytest.fixture
+def story(tmp_path):
+    with contextlib.ExitStack() as stack:
+        numbers = itertools.count()
+        yield lambda *settings: Story(stack, tmp_path / str(next(numbers)), *settings)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize(("strategy", "placed_by"), [("bin-packing", "bin-packing"), ("own", "spread")])
+def test_a_drain_obeys_the_strategy_as_kubectl_does(story, seed, strategy, placed_by):
+    counts = []
+    for tool in ("kubectl", "martlet"):
+        cluster = story(seed, strategy, placed_by)
+        nodes = sorted(cluster.occupied())[-2:] if strategy == "own" else [min(cluster.occupied())]
+        if tool == "kubectl":
+            Kubectl(cluster.kubeconfig)("drain", *nodes)
+        else:
+            subprocess.run(cluster.command("drain", *nodes, "--yes", "--probation=0s"), check=True)
+        assert not cluster.occupied() & set(nodes)
+        eventually(lambda cluster=cluster: all("nodeName" in pod["spec"] for pod in cluster.pods()))
+        cluster.assert_filter_is_obeyed()
+        counts.append(len(cluster.occupied()))
+        cluster.plane.kill()
+    # The order of the replacements can cost a node.
+    assert strategy == "own" or counts[1] <= counts[0] + 1
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize(
+    ("strategy", "flags"),
+    [
+        ("spread", []),
+        ("bin-packing", ["--cordon"]),
+        ("own", []),
+        pytest.param("kubernetes", ["--cordon"], marks=needs_kubernetes),
+    ],
+)
+def test_a_rebalancing_frees_what_it_has_planned_while_jobs_arrive(story, seed, strategy, flags):
+    cluster = story(seed, strategy, "spread")
+    library = ["--plugin-dir", cluster.plugins]
+    advice = subprocess.check_output(cluster.command("scheduler", "advise", *library), text=True)
+    words = cluster.command("rebalance", *flags, *library, "--yes", "--json", "--probation=3s")
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as run:
+        eventually(lambda: len(cluster.pods()) > len(cluster.earlier) or run.poll() is not None)
+        for number in range(6):
+            cluster.add_job(f"task-{number}")
+            time.sleep(0.3)
+        result = json.loads(run.communicate(timeout=2 * PATIENCE_SECONDS)[0])
+    freed = set(result["freedNodes"])
+    assert not freed & cluster.occupied()
+    assert freed and freed == set(result["plan"]["freedNodes"]) and run.returncode == 0
+    assert cluster.marks() == (freed if flags else set(), set())
+    cluster.assert_filter_is_obeyed()
+    assert re.search(r"martlet rebalance would free (\d+) of", advice)[1] == str(len(freed))
+    advice = subprocess.check_output(cluster.command("scheduler", "advise", *library), text=True)
+    assert freed <= set(re.search(r"no workload: (.*)\.", advice)[1].split(", "))
+
+
+def test_a_node_that_a_pod_has_selected_meanwhile_is_neither_listed_nor_cordoned(story):
+    cluster = story(1, "spread", "spread")
+    words = cluster.command("rebalance", "--cordon", "--yes", "--json", "--probation=3s")
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as run:
+        node = min(eventually(lambda: cluster.marks()[1]))
+        cluster.add_job("backup", nodeSelector={"kubernetes.io/hostname": node})
+        freed = set(json.loads(run.communicate(timeout=2 * PATIENCE_SECONDS)[0])["freedNodes"])
+    assert not freed & cluster.occupied() and cluster.marks() == (freed, set())
+
+
+@pytest.mark.parametrize("problem", ["there is no strategy own", "another version", "omit --strategy"])
+def test_a_rebalancing_that_cannot_ask_the_filter_moves_nothing(story, tmp_path, problem):
+    cluster = story(1, "own", "spread")
+    flags = ["--plugin-dir", tmp_path]
+    if problem == "another version":
+        own_strategy.install(tmp_path)
+    elif problem == "omit --strategy":
+        flags = ["--plugin-dir", cluster.plugins, "--strategy", "bin-packing"]
+    done = subprocess.run(cluster.command("rebalance", "--yes", *flags), capture_output=True, text=True)
+    assert done.returncode == 1 and done.stdout.startswith("No pod is moved") and problem in done.stdout
+    assert {pod["metadata"]["uid"] for pod in cluster.pods()} == cluster.earlier
