@@ -1,23 +1,20 @@
 import Wire
 
 extension ClusterObservation {
-    /// The strategies that the SchedulingPolicy names, and that are not in use.
+    /// Empty unless the SchedulingPolicy names a strategy or a shadow that is not in use.
     var strategyFindings: [Finding] {
-        guard let schedulingPolicies else { return [Finding(.unknown, "the SchedulingPolicy could not be read")] }
-        return schedulingPolicies.flatMap { policy in
-            let status = policy.field("status")
-            let active = status.field("active").text("id") ?? "built-in"
-            return status.items("conditions").compactMap { condition -> Finding? in
-                guard condition.text("status") == "False", let message = condition.text("message") else { return nil }
-                let remedy = "correct the SchedulingPolicy, or install a library that works"
-                switch condition.text("type") {
-                case "Active":
-                    let text = "the SchedulingPolicy is not in effect, and the strategy \(active) decides: \(message)"
-                    return Finding(.problem, text, remedy: remedy)
-                case "ShadowActive": return Finding(.note, "the shadow is not compared: \(message)", remedy: remedy)
-                default: return nil
-                }
-            }
+        let unused = measured.flatMap { $1.all("martlet_scheduler_strategy_unused") }.filter { $0.value > 0 }
+        return Set(unused.map { $0["role"] }).sorted().map { role in
+            let remedy = "correct the SchedulingPolicy, or install a library that works"
+            return role == "active"
+                ? Finding(.problem, "the strategy is not in effect: \(cause(in: "Active"))", remedy: remedy)
+                : Finding(.note, "the shadow is not compared: \(cause(in: "ShadowActive"))", remedy: remedy)
         }
+    }
+
+    private func cause(in condition: String) -> String {
+        let conditions = schedulingPolicies.flatMap { $0.field("status").items("conditions") }
+        return conditions.first { $0.text("type") == condition }?.text("message")
+            ?? "kubectl get schedulingpolicy -o wide shows why"
     }
 }

@@ -10,8 +10,8 @@ struct ClusterObservation: Sendable {
     /// that could not be listed.
     var webhookConfigurations: [String: [String: String]] = [:]
     var nodes: NodeSurvey = NodeSurvey()
-    /// Nil if they could not be listed.
-    var schedulingPolicies: [Value]? = []
+    /// Empty if they may not be listed. They only explain a finding.
+    var schedulingPolicies: [Value] = []
     /// Nil if the server cannot be reached or denies access, which other findings say.
     var leftovers: Leftovers?
 

@@ -39,7 +39,7 @@ package struct ClusterSurvey: Sendable {
         }
         if entry.metrics != nil {
             cluster.nodes = await NodeSurvey(client)
-            cluster.schedulingPolicies = await client.list("/apis/scheduling.martlet.dev/v1/schedulingpolicies")
+            cluster.schedulingPolicies = await client.list("/apis/scheduling.martlet.dev/v1/schedulingpolicies") ?? []
         }
         if entry.status != nil || entry.metrics != nil { cluster.leftovers = await client.leftovers() }
         await client.http.shutdown()
