@@ -4,6 +4,7 @@ A drain leaves about as many nodes in use as `kubectl drain`. A rebalancing free
 and each node that it lists is empty when it exits. Neither puts a pod on a node that the strategy rejects.
 """
 
+import collections
 import contextlib
 import itertools
 import json
@@ -107,7 +108,8 @@ def test_a_drain_obeys_the_strategy_as_kubectl_does(story, seed, strategy, place
     counts = []
     for tool in ("kubectl", "martlet"):
         cluster = story(seed, strategy, placed_by)
-        nodes = sorted(cluster.occupied())[-2:] if strategy == "own" else [min(cluster.occupied())]
+        fullest = collections.Counter(pod["spec"]["nodeName"] for pod in cluster.pods()).most_common(1)[0][0]
+        nodes = sorted(cluster.occupied())[-2:] if strategy == "own" else [fullest]
         if tool == "kubectl":
             Kubectl(cluster.kubeconfig)("drain", *nodes)
         else:
