@@ -59,6 +59,14 @@ package struct PortsOnNodes: Sendable {
         return grants[NodePortKey(port, at: address)] ?? grants[NodePortKey(port, at: nil)] ?? false
     }
 
+    /// Whether its status has the port at this address now. 0.3.0 may have taken it from a program.
+    package func serves(_ port: String, at address: String) -> Bool {
+        hasRecordedGrants && served.contains(address)
+            && service.status.loadBalancer.ingress.contains { ingress in
+                ingress.ip == address && ingress.ports.contains { "\($0.port)/\($0.protocol)" == port }
+            }
+    }
+
     /// Whether kube-proxy redirects the port to it without a grant.
     package func uses(_ port: String, at address: String) -> Bool {
         nodePorts.contains(port) || (fixedPorts.contains(port) && fixedAddresses.contains(address))

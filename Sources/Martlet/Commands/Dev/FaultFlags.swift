@@ -11,7 +11,7 @@ struct FaultFlags: ParsableArguments {
         help: ArgumentHelp(
             "Give API faults to the clients whose user name or User-Agent begins with this: 429 and 5xx, lost responses "
                 + "to writes, and watches that are late, end or expire. Fails if no client matches. Takes a "
-                + "comma-separated list.",
+                + "comma-separated list. This flag is a preview.",
             valueName: "prefix"))
     var faults: [String] = []
     @Option(help: ArgumentHelp("Selects the faults. Run six consecutive seeds. (default: 1)", valueName: "n"))

@@ -8,12 +8,13 @@ import Wire
 
 struct MigrateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "migrate", abstract: "Prepare to migrate a Kubernetes cluster to Martlet.",
+        commandName: "migrate", abstract: "Prepare to migrate a Kubernetes cluster to Martlet (preview).",
         subcommands: [Check.self, Flags.self])
 
     struct Check: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List what would fail, restart or be left behind, and what is not checked. Changes nothing.",
+            abstract:
+                "List what would fail, restart or be left behind, and what is not checked. Changes nothing (preview).",
             discussion: """
                 On a control plane node of a kubeadm cluster, as a user who can read its certificates:
 

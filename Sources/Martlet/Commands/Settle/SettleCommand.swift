@@ -11,7 +11,8 @@ import Wire
 /// `martlet settle`: waits until no object changes, or says what does.
 struct SettleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "settle", abstract: "Wait until any Kubernetes cluster is at rest, or show what keeps changing.",
+        commandName: "settle",
+        abstract: "Wait until any Kubernetes cluster is at rest, or show what keeps changing (preview).",
         discussion: """
             Only lists and watches. Leases, Events and the heartbeats of nodes do not count.
 

@@ -9,8 +9,12 @@ import Wire
 /// `martlet setup`: checks the flags, and runs the installed script `packaging/setup/setup` in place of this process.
 struct SetupCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-        commandName: "setup", abstract: "Make this machine a cluster that runs containers, or a node of one.",
+        commandName: "setup",
+        abstract: "Make a dedicated machine a cluster that runs containers, or a node of one (preview).",
         discussion: """
+            This command is a preview, for a machine or virtual machine that does nothing else. Like kubeadm and k3s, \
+            it changes packet forwarding and the firewall.
+
             Runs Martlet as a service, with the distribution's containerd and Kubernetes' kubelet, kube-proxy and \
             CoreDNS. Needs root, and Debian or Ubuntu with systemd. Checks the machine, lists the changes and asks \
             once. Run it again after a failure, and to get the kubelet's patch releases.

@@ -6,7 +6,7 @@ import Wire
 /// A Service of type LoadBalancer, and the objects that decide which addresses of nodes it gets.
 ///
 /// kube-proxy redirects all ports of a Service at each of its addresses. So a Service gets a node's address only if all
-/// its ports are free there. The machine's own programs come first, and then the Service that has the port already.
+/// its ports are free there. A port belongs to the program, pod or Service that has had it first.
 /// A port is granted when it is first served, and stays granted until the Service drops it.
 struct NodeLoadBalancer: Sendable {
     private typealias Place = (node: BalancingNode, address: String)
@@ -87,8 +87,8 @@ struct NodeLoadBalancer: Sendable {
 
     private func conflict(on node: BalancingNode, at address: String, _ own: PortsOnNodes) -> String? {
         for port in service.spec.ports.map(\.onNodes) {
-            let user: String? =
-                node.machinePorts.contains(port) ? "on node \(node.name)" : earlierUser(of: port, (node, address), own)
+            let isOfProgram = node.machinePorts.contains(port) && !own.serves(port, at: address)
+            let user: String? = isOfProgram ? "on node \(node.name)" : earlierUser(of: port, (node, address), own)
             if let user { return "port \(port) is in use \(user): choose another one" }
         }
         return nil
