@@ -7,7 +7,7 @@ package enum CommandHint {
     /// What people type who know other tools.
     private static let synonyms: [String: String] = [
         "start": "serve", "run": "serve", "server": "serve", "backup": "snapshot", "ls": "list", "rm": "remove",
-        "convert": "encode", "lint": "validate", "apply": "submit", "init": "setup", "install": "setup",
+        "convert": "encode", "lint": "validate", "init": "setup", "install": "setup",
     ]
 
     /// Returns nil unless a word stands where a command should, and is none.

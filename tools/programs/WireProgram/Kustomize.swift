@@ -4,18 +4,22 @@ import Glibc
 import Posix
 import Wire
 
-/// Renders a kustomization for `submit`, as `kubectl apply -k` does: completely, with its remote bases.
+/// Renders a kustomization as `kubectl apply -k` does: completely, with its remote bases.
 enum Kustomize {
     static let fileNames: Set<String> = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
     private static let timeout: Duration = .seconds(300)
 
-    /// Returns nil unless the path is a directory with a kustomization.
-    static func render(_ path: String) async throws -> [UInt8]? {
-        guard path != "-", fileNames.contains(where: { Files.isFile("\(path)/\($0)") }) else { return nil }
+    static func isKustomization(_ path: String) -> Bool {
+        path != "-" && fileNames.contains { Files.isFile("\(path)/\($0)") }
+    }
+
+    /// - Parameter path: A directory, or the URL of one in a git repository.
+    static func render(_ path: String) async throws -> [UInt8] {
+        let target = Files.exists(path) || path.hasPrefix("-") ? Files.absolute(path) : path
         for command in [["kustomize", "build"], ["kubectl", "kustomize"]] {
             do {
                 let (status, output) = try await ChildProcess.output(
-                    of: command + [Files.absolute(path)],
+                    of: command + [target],
                     environment: ProcessInfo.processInfo.environment.map { "\($0)=\($1)" }, readsInput: false,
                     bytesMax: Documents.fileBytesMax, timeout: timeout)
                 guard status == 0 else {

@@ -33,12 +33,27 @@ extension Manifest {
     /// The duplicate keys, in the words of strict validation.
     var duplicateIssues: [String] { duplicates.map { "duplicate field \"\($0.path)\"" } }
 
+    func namespaceMismatch(_ namespace: String) -> String {
+        "its namespace \"\(identity.namespace)\" does not match --namespace \"\(namespace)\""
+    }
+
+    /// Returns the first unknown field for which a server has rejected an apply. Only the message names it.
+    func undeclaredField(_ outcome: WriteOutcome) -> UnknownField? {
+        guard let end = outcome.message.firstRange(of: ": field not declared in schema"),
+            let start = outcome.message[..<end.lowerBound].ranges(of: " .").last
+        else { return nil }
+        let path = String(outcome.message[start.upperBound..<end.lowerBound])
+        return UnknownField(path: path, in: self, type: Schema.kind(identity.apiVersion, identity.kind))
+    }
+
     /// Returns the line of the field that a server has rejected; nil if the rejection is about no field.
     func faultLine(_ outcome: WriteOutcome) -> Int? {
         guard let outline else { return nil }
         if outcome.code == 422, let cause = outcome.causes.first(where: { !$0.field.isEmpty }) {
             return FieldLocation(cause.field, in: outline).line(for: cause.message)
         }
+        if let conflict = outcome.conflicts.first { return FieldLocation(conflict.field, in: outline).node.line }
+        if let field = undeclaredField(outcome) { return field.line }
         // A server names no field for a value of the wrong type. An apply gets 500 for it.
         guard outcome.code == 400 || outcome.code == 500, let type = Schema.kind(identity.apiVersion, identity.kind)
         else { return nil }

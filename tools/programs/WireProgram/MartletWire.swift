@@ -13,14 +13,15 @@ public struct MartletWire: AsyncParsableCommand {
     public static let version: String = Build.current.version
     public static let configuration = CommandConfiguration(
         commandName: name,
-        abstract: "Validate Kubernetes manifests, convert them, and copy objects between clusters.",
+        abstract: "Validate, convert and apply Kubernetes manifests, and copy objects between clusters.",
         discussion: """
-            Check manifests without a cluster, convert and inspect a file, or copy the objects of one cluster to \
-            another:
+            Check manifests without a cluster, convert, inspect and apply a file, or copy the objects of one \
+            cluster to another:
 
                 martlet-wire validate -f manifests/
                 martlet-wire encode -f web.yaml -o web.bin
                 martlet-wire inspect -f web.bin
+                martlet-wire apply -f web.bin
                 martlet-wire export --kubeconfig old.kubeconfig -o all.yaml
                 martlet-wire submit --kubeconfig new.kubeconfig -f all.yaml
 
@@ -32,7 +33,7 @@ public struct MartletWire: AsyncParsableCommand {
             call, 73 if the output cannot be written.
             """,
         version: Build.current.description,
-        subcommands: [Validate.self, Encode.self, Decode.self, Inspect.self, Submit.self, Export.self])
+        subcommands: [Validate.self, Encode.self, Decode.self, Inspect.self, Apply.self, Submit.self, Export.self])
 
     /// Also a command of `martlet`.
     public static var validate: any ParsableCommand.Type { Validate.self }

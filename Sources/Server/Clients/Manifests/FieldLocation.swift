@@ -47,11 +47,22 @@ package struct FieldLocation {
             enter(node.elements[index], index: index)
         } else if let member = node[inner] {
             enter(member, key: inner)
+        } else if let index = node.elements.firstIndex(where: { Self.has($0, mergeKey: inner) }) {
+            enter(node.elements[index], index: index)
         } else {
             return false
         }
         rest = rest[end...].dropFirst()
         return true
+    }
+
+    /// - Parameter mergeKey: As server-side apply writes it: `containerPort=80,protocol="TCP"`, with its defaults.
+    private static func has(_ element: Outline, mergeKey: String) -> Bool {
+        let matches = mergeKey.split(separator: ",").compactMap { part -> Bool? in
+            let name = part.prefix { $0 != "=" }
+            return element[String(name)]?.text.map { ["\(name)=\($0)", "\(name)=\"\($0)\""].contains(String(part)) }
+        }
+        return !matches.isEmpty && !matches.contains(false)
     }
 
     /// Fields that get their default from another one, whose name is in lower case here.

@@ -49,6 +49,11 @@ package struct Manifest: Sendable {
         try isProtobuf ? WrittenFields.json(of: bytes) : bytes
     }
 
+    /// Turns protobuf into the JSON of its source if `encode` has dropped unknown fields, so that they can be reported.
+    package mutating func restoreDroppedFields() throws(DecodeError) {
+        if isProtobuf, let source = try WrittenFields.sourceWithUnknownFields(of: bytes) { bytes = source }
+    }
+
     /// The object as a tree without a schema; nil if it is too large or cannot be decoded, which the server reports.
     package var content: ValueMap? {
         do { return try Value(json: json()).asMap } catch { return nil }

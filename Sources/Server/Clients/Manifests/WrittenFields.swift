@@ -8,35 +8,57 @@ import Wire
 /// by keys and list indices: null removes a field, `[VALUE]` sets it, and an object is the difference within the field.
 package enum WrittenFields {
     private static let fieldNumber: Int = 1000
+    /// Of the difference that also has the unknown fields, if the source has any.
+    private static let sourceFieldNumber: Int = 1001
 
-    /// Returns an object in its envelope, with the difference to its source. Unknown fields stay dropped.
+    /// Returns an object in its envelope, with the difference to its source.
     package static func encode(_ decoded: DecodedObject, source: [UInt8]) throws -> [UInt8] {
         let unknownPaths = Set<String>(
             decoded.issues.compactMap { if case .unknownField(let path) = $0 { path } else { nil } })
         let protobuf = ObjectCodec.encode(decoded.object, .protobuf, apiVersion: decoded.apiVersion)
-        let changes = try difference(from: Value(json: json(of: protobuf)), to: Value(json: source), "", unknownPaths)
+        let kept = try Value(json: json(of: protobuf))
+        let written = try Value(json: source)
         var field = FieldWriter()
-        field.add(fieldNumber, Value.map(changes).json)
+        field.add(fieldNumber, Value.map(difference(from: kept, to: written, "", unknownPaths)).json)
+        if !unknownPaths.isEmpty {
+            field.add(sourceFieldNumber, Value.map(difference(from: kept, to: written, "", [])).json)
+        }
         return protobuf + field.bytes
     }
 
     /// Returns the JSON of an object in its envelope. It has the fields of the source if those are recorded.
     static func json(of protobuf: [UInt8]) throws(DecodeError) -> [UInt8] {
-        let decoded = try ObjectCodec.decode(protobuf, .protobuf)
-        let json = ObjectCodec.encode(decoded.object, .json, apiVersion: decoded.apiVersion, addsKinds: false)
-        do {
-            guard let changes = try recorded(in: protobuf) else { return json }
-            return try applying(Value(json: changes), to: Value(json: json)).json
-        } catch { throw .unrecognized("the record of its written fields is damaged (\(error)): encode it again") }
+        try json(of: protobuf, changedBy: field(fieldNumber, in: protobuf))
+    }
+
+    /// Returns the JSON of the object's source, or nil if that had no unknown field.
+    package static func sourceWithUnknownFields(of protobuf: [UInt8]) throws(DecodeError) -> [UInt8]? {
+        guard let changes = try field(sourceFieldNumber, in: protobuf) else { return nil }
+        return try json(of: protobuf, changedBy: changes)
     }
 
     /// Returns nil for the protobuf of an API server, or of an earlier version of `encode`.
-    package static func recorded(in protobuf: [UInt8]) throws -> [UInt8]? {
+    package static func recorded(in protobuf: [UInt8]) throws -> [UInt8]? { try field(fieldNumber, in: protobuf) }
+
+    private static func json(of protobuf: [UInt8], changedBy changes: [UInt8]?) throws(DecodeError) -> [UInt8] {
+        let decoded = try ObjectCodec.decode(protobuf, .protobuf)
+        let json = ObjectCodec.encode(decoded.object, .json, apiVersion: decoded.apiVersion, addsKinds: false)
+        guard let changes else { return json }
+        do { return try applying(Value(json: changes), to: Value(json: json)).json } catch { throw damage(error) }
+    }
+
+    private static func field(_ number: Int, in protobuf: [UInt8]) throws(DecodeError) -> [UInt8]? {
         var reader = FieldReader(protobuf, in: protobuf.dropFirst(Frames.magic.count).indices)
-        while let field = try reader.next() {
-            if field.number == fieldNumber { return try reader.array(field) }
-        }
+        do {
+            while let field = try reader.next() {
+                if field.number == number { return try reader.array(field) }
+            }
+        } catch { throw damage(error) }
         return nil
+    }
+
+    private static func damage(_ cause: any Error) -> DecodeError {
+        .unrecognized("the record of its written fields is damaged (\(cause)): encode it again")
     }
 
     private static func difference(from decoded: Value, to source: Value, _ path: String, _ unknown: Set<String>)

@@ -1,11 +1,8 @@
 import Encodings
 import FoundationEssentials
 import Glibc
-import KubeClient
 import PKI
 import Posix
-import Timeouts
-import Transport
 
 /// Downloads files from one source, and keeps them in the user's cache directory. An empty file records a 404.
 final class DownloadCache {
@@ -15,8 +12,6 @@ final class DownloadCache {
     private var hasWarned = false
 
     private static let freshSeconds = 24 * 3_600
-    private static let bytesMax = 64 << 20
-    private static let requestsMax = 8
 
     init() { directory = Self.root(in: ProcessInfo.processInfo.environment).map { "\($0)/schemas" } }
 
@@ -32,7 +27,7 @@ final class DownloadCache {
         let cached: (bytes: [UInt8], isFresh: Bool)? = cached(name)
         if cached?.isFresh != true, failure == nil {
             do {
-                let bytes: [UInt8] = try await Self.download(url)
+                let bytes: [UInt8] = try await Download.content(of: url) ?? []
                 store(bytes, as: name)
                 return bytes.isEmpty ? nil : bytes
             } catch { failure = "\(error)" }
@@ -49,7 +44,7 @@ final class DownloadCache {
     private func cached(_ name: String) -> (bytes: [UInt8], isFresh: Bool)? {
         var status = stat()
         guard let directory, unsafe stat("\(directory)/\(name)", &status) == 0,
-            let bytes = try? Files.read("\(directory)/\(name)", bytesMax: Self.bytesMax)
+            let bytes = try? Files.read("\(directory)/\(name)", bytesMax: Download.bytesMax)
         else { return nil }
         return (bytes, abs(time(nil) - status.st_mtim.tv_sec) < Self.freshSeconds)
     }
@@ -65,50 +60,5 @@ final class DownloadCache {
     private func warn(_ text: String) {
         if !hasWarned { LogOutput.writeLine("warning: --schemas: \(text)") }
         hasWarned = true
-    }
-
-    private static func download(_ address: String) async throws -> [UInt8] {
-        var address: String = address
-        for _ in 1...requestsMax {
-            let server = try ServerURL(address)
-            let (status, headers, body) = try await RetryRule(backoff: .milliseconds(250), timeLimit: .seconds(20))
-                .run(advice: advice) { _ in try await get(server) }
-            switch status {
-            case 200 where body.first { $0 > 0x20 } == UInt8(ascii: "<"):
-                throw RepositoryError(.unreachable, "the response is a web page, not the raw file")
-            case 200: return body
-            case 404: return []
-            case 301, 302, 303, 307, 308:
-                guard let next = headers["location"].flatMap({ URL(string: $0, relativeTo: URL(string: address)) }),
-                    next.scheme == "https" || !server.isSecure
-                else { throw RepositoryError(.unreachable, "the redirect has no https URL") }
-                address = next.absoluteString
-            default: throw RepositoryError(.unreachable, "HTTP \(status)")
-            }
-        }
-        throw RepositoryError(.unreachable, "too many redirects")
-    }
-
-    private static func advice(_ result: Result<(Int, HTTPHeaders, [UInt8]), any Error>) -> RetryRule.Advice {
-        guard case .success((let status, let headers, _)) = result else { return .stop }
-        let seconds: Int? = headers["retry-after"].flatMap { Int($0) }
-        // The hosts of files also use 503 for a short overload.
-        return status == 503 && seconds == nil ? .backOff : RetryRule.Advice(status: status, retryAfterSeconds: seconds)
-    }
-
-    private static func get(_ server: ServerURL) async throws -> (Int, HTTPHeaders, [UInt8]) {
-        var configuration = HTTPClientConfiguration(
-            host: server.host, port: server.port, tls: server.isSecure ? ClientTLSConfiguration(serverCAsPEM: []) : nil)
-        configuration.proxy = HTTPProxies.ofProcess.proxy(
-            for: server.host, port: server.port, isSecure: server.isSecure)
-        let client = try HTTPClient(configuration)
-        let result: Result<(Int, HTTPHeaders, [UInt8]), any Error>
-        do {
-            let request = HTTPClientRequest(HTTPMethod("GET"), server.path, headers: ["user-agent": "martlet-wire"])
-            let response: HTTPClientResponse = try await client.send(request)
-            result = .success((response.status, response.headers, try await response.body.collect(upTo: bytesMax)))
-        } catch { result = .failure(error) }
-        await client.shutdown()
-        return try result.get()
     }
 }

@@ -13,25 +13,45 @@ import Wire
 enum BulkMessages {
     private static let unknownEffect: UInt64 = 3
 
-    /// A batch that creates or applies objects.
-    static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings) -> [UInt8] {
+    /// - Parameter resources: The resource of each kind that is patched.
+    static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings, resources: [ObjectIdentity: String])
+        -> [UInt8]
+    {
         var batch = FieldWriter()
-        for (id, manifest) in writes {
+        for write in writes {
+            let identity = write.manifest.identity
             batch.addMessage(2) { operation in
-                operation.add(1, UInt64(id))
-                operation.addMessage(settings.applies ? 13 : 10) { action in
-                    action.add(1, manifest.bytes)
-                    if settings.applies {
-                        action.add(2, settings.forcesConflicts)
-                    } else {
-                        action.add(2, "\(settings.runID)/\(id)")
+                operation.add(1, UInt64(write.id))
+                switch write.action {
+                case .read: preconditionFailure("a batch has no reads")
+                case .create:
+                    operation.addMessage(10) { create in
+                        create.add(1, write.manifest.bytes)
+                        create.add(2, "\(settings.runID)/\(write.id)")
                     }
+                case .apply(let force):
+                    operation.addMessage(13) { apply in
+                        apply.add(1, write.manifest.bytes)
+                        apply.add(2, force)
+                    }
+                case .patch(let patch):
+                    operation.addMessage(2) { target in
+                        target.add(1, identity.apiVersion)
+                        target.add(2, resources[identity.ofKind] ?? "")
+                        target.add(3, identity.namespace)
+                        target.add(4, identity.name)
+                    }
+                    operation.addMessage(12) { $0.add(2, patch) }
                 }
             }
         }
+        if settings.returnsMetadata {
+            batch.add(4, UInt64(2))  // JSON
+            batch.add(5, UInt64(3))  // whole objects
+        }
         batch.addMessage(3) { $0.add(3, settings.namespace) }
         batch.add(6, settings.isAtomic)
-        batch.add(8, Cluster.userAgent)
+        batch.add(8, settings.fieldManager)
         batch.add(9, settings.fieldValidation.parameter)
         batch.add(10, settings.isDryRun)
         return batch.bytes
@@ -51,6 +71,9 @@ enum BulkMessages {
                 case 4: outcome.message = try inner.text(field)
                 case 5: outcome.add(try details(inStatus: inner.array(field)))
                 case 6: outcome.retryAfterSeconds = Int(clamping: try inner.number(field))
+                case 12:
+                    let object = try inner.array(field)
+                    do { try outcome.add(object: object) } catch { throw FieldReader.Failure("\(error)") }
                 case 13: outcome.warnings.append(try inner.text(field))
                 case 14: effect = try inner.number(field)
                 default: break

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import CommandSupport
+import Encodings
 import GRPC
 import KubeClient
 import Manifests
@@ -18,8 +19,17 @@ struct WriteSettings: Sendable {
     let fieldValidation: FieldValidation
     /// Whether an apply takes over the fields of other managers.
     var forcesConflicts: Bool = true
+    var fieldManager: String = Cluster.userAgent
+    /// Whether each success has the object's metadata.
+    var returnsMetadata: Bool = false
     /// Begins the request ID of each create, so that the bulk service recognizes a repetition.
     let runID: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
+
+    var action: Cluster.Write.Action { applies ? .apply(force: forcesConflicts) : .create }
+
+    func namespace(of manifest: Manifest) -> String {
+        manifest.identity.namespace.isEmpty ? namespace : manifest.identity.namespace
+    }
 }
 
 /// The server's response for one object.
@@ -35,6 +45,7 @@ struct WriteOutcome: Sendable {
     /// If it is positive, the object can be sent again. The REST client follows `Retry-After` by itself.
     var retryAfterSeconds = 0
     var warnings: [String] = []
+    var metadata: ValueMap = ValueMap()
 
     /// Whether the write may have taken effect although it has failed.
     var isUnknown: Bool = false
@@ -50,6 +61,13 @@ struct WriteOutcome: Sendable {
 
     var lacksNamespace: Bool { code == 404 && subject == "namespaces" }
 
+    /// The fields of other managers that an apply would change.
+    var conflicts: [APIError.Cause] { causes.filter { $0.reason == "FieldManagerConflict" } }
+
+    mutating func add(object json: [UInt8]) throws(JSONError) {
+        metadata = try Value(json: Array(JSONParts.members(of: json[...])?["metadata"] ?? [])).asMap ?? ValueMap()
+    }
+
     mutating func add(_ details: APIError.Details?) {
         causes = details?.causes ?? []
         subject = details?.kind ?? ""
@@ -64,7 +82,18 @@ struct LostConnection: Error {
 }
 
 extension Cluster {
-    typealias Write = (id: Int, manifest: Manifest)
+    struct Write: Sendable {
+        enum Action: Equatable, Sendable {
+            case create, read
+            case apply(force: Bool)
+            /// A merge patch of the manifest's object.
+            case patch([UInt8])
+        }
+
+        let id: Int
+        let manifest: Manifest
+        let action: Action
+    }
 
     /// Leaves room in a message for the other fields of a batch.
     static let objectBytesMax: Int = GRPCServer.messageBytesMax - 4096
@@ -75,17 +104,28 @@ extension Cluster {
     private static let silenceMax: Duration = .seconds(90)
     /// Within the seats that a kube-apiserver's priority levels have for one user.
     private static let concurrentRequestsMax = 16
+    private static let metadataType: String =
+        "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
 
     /// Creates or applies objects that do not depend on each other.
     ///
     /// - Parameter receive: Is called with outcomes as they arrive, also before an error.
     func write(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
         if hasBulkService { return try await writeInBulk(writes, settings, receive) }
-        let resources: [ObjectIdentity: Result<APIResource, APIError>] = try await resources(of: writes)
         guard !settings.isAtomic else {
+            // A server that cannot be reached is reported as that.
+            _ = try await resources(of: writes.map(\.manifest))
             throw CommandError(
                 .usage, "--atomic needs Martlet's bulk service, which \(kubeconfig.authority) does not have")
         }
+        try await request(writes, settings, receive: receive)
+    }
+
+    // MARK: REST
+
+    /// Does the same with one request for each object.
+    func request(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
+        let resources = try await resources(of: writes.map(\.manifest))
         var unsent: ArraySlice<Write> = writes[...]
         try await withThrowingTaskGroup(of: WriteOutcome.self) { group in
             var idleCount: Int = Self.concurrentRequestsMax
@@ -102,16 +142,10 @@ extension Cluster {
         }
     }
 
-    // MARK: REST
-
-    private func namespace(of manifest: Manifest, _ settings: WriteSettings) -> String {
-        manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
-    }
-
     /// Returns the resource of each kind, or why there is none.
-    private func resources(of writes: [Write]) async throws -> [ObjectIdentity: Result<APIResource, APIError>] {
+    func resources(of manifests: [Manifest]) async throws -> [ObjectIdentity: Result<APIResource, APIError>] {
         var resources: [ObjectIdentity: Result<APIResource, APIError>] = [:]
-        let kinds = Set(writes.map(\.manifest.identity.ofKind))
+        let kinds = Set(manifests.map(\.identity.ofKind))
         for (apiVersion, kinds) in Dictionary(grouping: kinds, by: \.apiVersion) {
             var served: [APIResource] = []
             var failure: APIError?
@@ -135,31 +169,43 @@ extension Cluster {
     private func request(
         _ write: Write, _ found: Result<APIResource, APIError>, _ settings: WriteSettings
     ) async throws -> WriteOutcome {
-        let (id, manifest) = write
+        let id = write.id
+        let manifest = write.manifest
         let resource: APIResource
         do throws(APIError) { resource = try found.get() } catch {
             return WriteOutcome(id: id, code: error.code, message: error.message)
         }
         guard !settings.applies || !manifest.identity.name.isEmpty else {
-            return WriteOutcome(id: id, code: 400, message: "metadata.name is required for --apply")
+            return WriteOutcome(id: id, code: 400, message: "metadata.name is required for an apply")
         }
         let path: String = resource.path(
-            namespace: namespace(of: manifest, settings), name: settings.applies ? manifest.identity.name : nil)
-        var query = "fieldManager=\(Self.userAgent)&fieldValidation=\(settings.fieldValidation.parameter)"
-        if settings.applies, settings.forcesConflicts { query += "&force=true" }
+            namespace: settings.namespace(of: manifest), name: settings.applies ? manifest.identity.name : nil)
+        var query = "fieldManager=\(PercentEncoding.encode(settings.fieldManager))"
+        query += "&fieldValidation=\(settings.fieldValidation.parameter)"
+        if write.action == .apply(force: true) { query += "&force=true" }
         if settings.isDryRun { query += "&dryRun=All" }
-        let mediaType: MediaType = manifest.isProtobuf ? .protobuf : .json
-        var request = RESTRequest(method: settings.applies ? "PATCH" : "POST", target: "\(path)?\(query)")
-        request.contentType = settings.applies ? Patch.Kind.apply.rawValue : mediaType.rawValue
+        var request = RESTRequest(method: "PATCH", target: "\(path)?\(query)")
         request.body = manifest.bytes
+        switch write.action {
+        case .read: request = RESTRequest(method: "GET", target: path)
+        case .apply: request.contentType = Patch.Kind.apply.rawValue
+        case .create:
+            request.method = "POST"
+            request.contentType = (manifest.isProtobuf ? MediaType.protobuf : .json).rawValue
+        case .patch(let patch):
+            request.contentType = Patch.Kind.merge.rawValue
+            request.body = patch
+        }
+        if settings.returnsMetadata { request.accept = Self.metadataType }
         var outcome = WriteOutcome(id: id)
+        var body: [UInt8] = []
         do throws(APIError) {
             let response: RESTResponse = try await client.response(to: request)
             outcome.code = response.status
             outcome.warnings = response.warningHeaders.flatMap(Self.warnings)
             try await response.check()
             // The connection can be used again after the end of the body.
-            while try await response.body.next() != nil {}
+            while let bytes = try await response.body.next() { if settings.returnsMetadata { body += bytes } }
         } catch {
             guard error.code != 0 else { throw CommandError(.unavailable, "\(kubeconfig.authority): \(error.message)") }
             outcome.reason = error.reason.rawValue
@@ -167,6 +213,8 @@ extension Cluster {
             outcome.add(error.details)
             outcome.inferEffect(isRepeatable: settings.applies)
         }
+        guard outcome.isSuccess, settings.returnsMetadata else { return outcome }
+        do { try outcome.add(object: body) } catch { throw unreadable(path) }
         return outcome
     }
 
@@ -192,6 +240,10 @@ extension Cluster {
     private func writeInBulk(_ writes: [Write], _ settings: WriteSettings, _ receive: ([WriteOutcome]) -> Void)
         async throws
     {
+        let patched = try await resources(
+            of: writes.filter { if case .patch = $0.action { true } else { false } }.map(\.manifest)
+        )
+        .mapValues { try $0.get().name }
         let call: GRPCClientCall
         do { call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig) } catch let failure as CommandError
         {
@@ -203,7 +255,9 @@ extension Cluster {
             for batch in batches {
                 sentIDs += batch.map { $0.id }
                 // Reading the results throws the reason.
-                do { try await call.send(BulkMessages.batch(batch, settings)) } catch { return sentIDs }
+                do { try await call.send(BulkMessages.batch(batch, settings, resources: patched)) } catch {
+                    return sentIDs
+                }
             }
             await call.finish()
             return sentIDs
@@ -254,5 +308,5 @@ extension Cluster {
 
 extension ObjectIdentity {
     /// The identity without the names.
-    fileprivate var ofKind: ObjectIdentity { ObjectIdentity(apiVersion: apiVersion, kind: kind) }
+    var ofKind: ObjectIdentity { ObjectIdentity(apiVersion: apiVersion, kind: kind) }
 }

@@ -51,6 +51,11 @@ struct Decode: ParsableCommand {
             LogOutput.writeLine(
                 "\(place): warning: fields that are not in the schema are left out; `inspect` shows them")
         }
+        if let source = try WrittenFields.sourceWithUnknownFields(of: manifest.bytes) {
+            for issue in try ObjectCodec.decode(source, .json).issues {
+                LogOutput.writeLine("\(place): warning: the source has an \(issue.text), which is left out")
+            }
+        }
         do { return try manifest.json() } catch { throw CommandError(.data, "\(place): \(error.explanation)") }
     }
 }

@@ -18,7 +18,10 @@ struct Diff: AsyncParsableCommand {
             Charts and kustomizations are rendered as by martlet validate. The command lists the added, changed and \
             removed objects of each, and their changed fields after the API server's defaults. It marks workloads \
             whose pods will restart, what the server would reject, and removed claims, namespaces and \
-            CustomResourceDefinitions. It never prints the values of a Secret.
+            CustomResourceDefinitions. It hides a Secret's own values.
+
+            The rendering of Flux and Argo CD objects, and the hiding of passwords that are copied out of a Secret, \
+            are a preview.
 
             A line that begins with ? names each changed file and each deployment that is not compared. The exit \
             status is 0 without changes, 1 with changes or such lines, and greater after an error, such as a chart \

@@ -9,7 +9,10 @@ import Wire
 struct Encode: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Convert YAML or JSON, with one or more documents, to protobuf.",
-        discussion: "Custom resources have no protobuf encoding. They stay JSON inside Kubernetes' envelope.")
+        discussion: """
+            Custom resources have no protobuf encoding. They stay JSON inside Kubernetes' envelope. An unknown field \
+            gets a warning, and `apply` rejects the encoded object as it rejects its source.
+            """)
 
     @OptionGroup var input: Input
     @OptionGroup var output: Output

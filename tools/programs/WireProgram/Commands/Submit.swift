@@ -3,17 +3,17 @@ import CommandSupport
 import KubeClient
 import Manifests
 import OfflineValidation
-import Posix
 import Wire
 
 struct Submit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Create objects from files in a cluster.",
+        abstract: "Load objects into a cluster, such as an export or many Jobs.",
         discussion: """
             Reads YAML, JSON and the output of `encode`, compressed or not. A named directory with a kustomization \
             is rendered with the kustomize or kubectl on the PATH. Creates namespaces, \
             CustomResourceDefinitions and volumes before the objects that use them. Rejected objects and warnings \
-            are listed with file and line. Uses Martlet's bulk service, or the REST API of other clusters.
+            are listed with file and line. Uses Martlet's bulk service, or the REST API of other clusters. \
+            To install and change manifests, use `apply`.
             """)
 
     @Option(
@@ -35,11 +35,7 @@ struct Submit: AsyncParsableCommand {
     @Option(name: .customLong("validate"), help: FieldValidation.help)
     var fieldValidation = FieldValidation.warn
 
-    /// The lines of the fields take more memory than an object, and only improve messages.
-    private static let outlinesMax = 10_000
-
     func run() async throws {
-        var isRejected = false
         try await reporting {
             let manifests: [Manifest] = try await read()
             let kubeconfig = try await cluster.loaded()
@@ -47,57 +43,30 @@ struct Submit: AsyncParsableCommand {
                 namespace: namespace ?? kubeconfig.namespace ?? "default", applies: apply, isAtomic: atomic,
                 isDryRun: dryRun, fieldValidation: fieldValidation, forcesConflicts: !noForceConflicts)
             var submission = Submission(manifests, settings, isNamespaceNamed: namespace != nil)
-            do {
-                try await Cluster.connect(to: kubeconfig) { try await submission.send(to: $0) }
-            } catch {
-                for line in submission.messages { LogOutput.writeLine(line) }
-                throw error
+            try await Cluster.connect(to: kubeconfig) { cluster in
+                try await submission.sendAndReport { try await cluster.write($0, settings, receive: $1) }
             }
-            for line in submission.messages + [submission.summary] { LogOutput.writeLine(line) }
-            isRejected = submission.hasRejections || submission.unknownCount > 0
         }
-        if isRejected { throw ExitCode.failure }
     }
 
     private func read() async throws -> [Manifest] {
-        var manifests: [Manifest] = []
-        func add(_ entry: ManifestReader.Entry) throws {
-            var manifest: Manifest = try entry.mapError { CommandError($0, at: $0.origin.place) }.get()
-            // As in kubectl. For an apply, it is a precondition.
-            if !apply { manifest = manifest.removingMetadata("resourceVersion") }
-            if manifests.count >= Self.outlinesMax { manifest.outline = nil }
-            manifests.append(manifest)
-        }
+        var list = ManifestList()
         var files = ObjectFiles()
         // A later version of an object replaces an earlier one, so the paths keep their order.
         var plainPaths: [String] = []
         for path in paths {
-            guard let rendered = try await Kustomize.render(path) else {
+            guard Kustomize.isKustomization(path) else {
                 plainPaths.append(path)
                 continue
             }
-            for file in try files.plainFiles(at: plainPaths) { try files.read(file, add) }
+            for file in try files.plainFiles(at: plainPaths) { try files.read(file) { try list.add($0) } }
             plainPaths = []
-            try ManifestReader.read(rendered, file: "\(path) (rendered)").forEach(add)
+            try list.add(rendered: try await Kustomize.render(path), from: path)
         }
-        for file in try files.plainFiles(at: plainPaths) { try files.read(file, add) }
+        for file in try files.plainFiles(at: plainPaths) { try files.read(file) { try list.add($0) } }
         files.reportSkipped()
-        guard !manifests.isEmpty else {
-            throw CommandError(.data, "there is no object in \(paths.joined(separator: ", "))")
-        }
-        guard apply else { return manifests }
-        for file in Set(manifests.filter { !$0.hasWrittenFields }.map(\.origin.file)).sorted() {
-            LogOutput.writeLine(
-                "\(file): warning: this protobuf does not say which fields were set to false, 0 or empty, so the apply "
-                    + "may differ from that of its source: encode the source again")
-        }
-        // Only text can omit fields.
-        return try manifests.map { manifest in
-            var manifest = manifest
-            do throws(DecodeError) { manifest.bytes = try manifest.json() } catch {
-                throw CommandError(.data, "\(manifest.origin.place): \(error.explanation)")
-            }
-            return manifest
-        }
+        if apply { return try list.asJSON(from: paths) { (manifest) throws(DecodeError) in try manifest.json() } }
+        // As in kubectl. For an apply, it is a precondition.
+        return try list.all(from: paths).map { $0.removingMetadata("resourceVersion") }
     }
 }

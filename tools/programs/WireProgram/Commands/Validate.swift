@@ -23,10 +23,13 @@ struct Validate: AsyncParsableCommand {
                 martlet validate new/ --previous old/
                 helmfile template | martlet validate -f -
 
-            Each deployment of Argo CD and Flux is rendered with its values and patches. Each of them, and each other \
-            chart, top kustomization and plain directory, is checked as its own cluster, with the decoding, \
-            defaults, validation, admission and warnings of Kubernetes. Rendering uses the helm, and the kustomize or \
-            kubectl, on the PATH, in a sandbox. SOPS values and ${VARIABLES} are unknown values. Webhooks are not called.
+            Each chart, each kustomization that no other one includes, and each directory of plain manifests is \
+            checked as its own cluster, with the decoding, defaults, validation, admission and warnings of Kubernetes. \
+            Rendering uses the helm, and the kustomize or kubectl, on the PATH, in a sandbox. SOPS values and \
+            ${VARIABLES} are unknown values. Webhooks are not called.
+
+            As a preview, the deployments of Argo CD and Flux are rendered with their values and patches. A warning \
+            names each part that is left out.
 
             A repository keeps its settings in .martlet.yaml:
 

@@ -1,3 +1,4 @@
+import ArgumentParser
 import CommandSupport
 import Manifests
 import OfflineValidation
@@ -30,6 +31,7 @@ struct Submission {
     private var newKinds: Set<String> = []
     /// The objects of which an attempt may have taken effect.
     private var doubtful: Set<Int> = []
+    private var skipsStandardObjects: Bool = false
 
     /// A new definition is served after a moment, a busy server asks for a retry, and a server restarts. This is how long
     /// the objects are sent again while none of them gets its result.
@@ -37,46 +39,63 @@ struct Submission {
     private static let firstPause: Duration = .milliseconds(100)
     private static let pauseMax: Duration = .seconds(1)
 
+    /// Sends the objects as they are.
+    init(_ manifests: [Manifest], _ settings: WriteSettings) {
+        self.manifests = manifests
+        self.settings = settings
+        results = manifests.map { manifest in
+            if manifest.isEncrypted { return .rejected(Manifest.encryptionProblem) }
+            guard manifest.bytes.count > Cluster.objectBytesMax else { return .unsent }
+            return .rejected(
+                "Request entity too large: the object has \(manifest.bytes.count) bytes, and the limit is "
+                    + "\(Cluster.objectBytesMax)")
+        }
+    }
+
+    /// Loads objects that may come from another cluster: repairs them, and skips what every cluster has.
+    ///
     /// - Parameter isNamespaceNamed: Whether the user has named the namespace of the settings, so that an object of
     ///   another one is an issue like a duplicate field.
     init(_ manifests: [Manifest], _ settings: WriteSettings, isNamespaceNamed: Bool) {
-        self.manifests = manifests
-        self.settings = settings
-        results = manifests.map { _ in .unsent }
-        for repair in ExportRepair.all(for: manifests) {
-            self.manifests[repair.index].bytes = Value.map(repair.object).json
-            if let warning = repair.warning { warnings[repair.index] = [warning] }
-        }
-        for (index, manifest) in self.manifests.enumerated() {
+        var manifests = manifests
+        let repairs = ExportRepair.all(for: manifests)
+        for repair in repairs { manifests[repair.index].bytes = Value.map(repair.object).json }
+        self.init(manifests, settings)
+        skipsStandardObjects = true
+        for repair in repairs { warnings[repair.index] = repair.warning.map { [$0] } }
+        for (index, manifest) in manifests.enumerated() where results[index] == .unsent {
             let identity: ObjectIdentity = manifest.identity
             var issues: [String] = manifest.duplicateIssues
             if isNamespaceNamed, !identity.namespace.isEmpty, identity.namespace != settings.namespace,
                 Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
             {
-                issues.append(
-                    "its namespace \"\(identity.namespace)\" does not match --namespace \"\(settings.namespace)\"")
+                issues.append(manifest.namespaceMismatch(settings.namespace))
             }
-            if manifest.isEncrypted {
-                results[index] = .rejected(Manifest.encryptionProblem)
-            } else if manifest.bytes.count > Cluster.objectBytesMax {
-                results[index] = .rejected(
-                    "Request entity too large: the object has \(manifest.bytes.count) bytes, and the limit is "
-                        + "\(Cluster.objectBytesMax)")
-            } else if !issues.isEmpty, settings.fieldValidation == .strict {
-                results[index] = .rejected(issues.map(manifest.located).joined(separator: ", "))
+            if !issues.isEmpty, settings.fieldValidation == .strict {
+                reject(index, issues.map(manifest.located).joined(separator: ", "))
             } else if settings.fieldValidation == .warn {
                 warn(issues, about: index)
             }
         }
     }
 
+    mutating func reject(_ index: Int, _ message: String) { results[index] = .rejected(message) }
+
     // MARK: Sending
 
     /// As ``Cluster/write(_:_:receive:)``.
     typealias Writer = ([Cluster.Write], _ receive: ([WriteOutcome]) -> Void) async throws -> Void
 
-    mutating func send(to cluster: Cluster) async throws {
-        try await send { [settings] in try await cluster.write($0, settings, receive: $1) }
+    /// Also prints the messages and the summary.
+    ///
+    /// - Throws: `ExitCode.failure` if an object was rejected, or its outcome is unknown.
+    mutating func sendAndReport(by write: Writer) async throws {
+        do {
+            defer { for line in messages { LogOutput.writeLine(line) } }
+            try await send(by: write)
+        }
+        LogOutput.writeLine(summary)
+        if hasRejections || unknownCount > 0 { throw ExitCode.failure }
     }
 
     mutating func send(by write: Writer) async throws {
@@ -151,8 +170,9 @@ struct Submission {
             var asked: Duration = .zero
             var later: [Int: WriteOutcome] = [:]
             var lost: LostConnection?
+            let writes = waiting.map { Cluster.Write(id: $0, manifest: manifests[$0], action: settings.action) }
             do {
-                try await write(waiting.map { ($0, manifests[$0]) }) { outcomes in
+                try await write(writes) { outcomes in
                     let isPostponed: Bool = settings.isAtomic && outcomes.contains(where: isTemporary)
                     for outcome in outcomes where manifests.indices.contains(outcome.id) {
                         if outcome.isUnknown, !settings.isDryRun { doubtful.insert(outcome.id) }
@@ -220,7 +240,9 @@ struct Submission {
 
     private mutating func result(ofFailure outcome: WriteOutcome) -> Result {
         let manifest: Manifest = manifests[outcome.id]
-        guard !settings.isAtomic else { return .rejected(outcome.code == 424 ? "" : outcome.message) }
+        let advice = manifest.undeclaredField(outcome)?.suggestion.map { " (\($0))" } ?? ""
+        let rejection = Result.rejected(outcome.message + advice)
+        guard !settings.isAtomic else { return outcome.code == 424 ? .rejected("") : rejection }
         let namespace: String = manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
         if settings.isDryRun, outcome.code == 404 {
             if outcome.lacksNamespace
@@ -235,9 +257,9 @@ struct Submission {
             outcome.message.contains("failed to allocate IP")
             && (manifest.identity.name == "kubernetes" || outcome.message.contains("already allocated"))
         let isTaken: Bool = outcome.reason == "AlreadyExists" || hasAddressInUse
-        guard isTaken, let object = manifest.content else { return .rejected(outcome.message) }
+        guard skipsStandardObjects, isTaken, let object = manifest.content else { return rejection }
         switch StandardObjects.match(object, in: namespace) {
-        case nil: return .rejected(outcome.message)
+        case nil: return rejection
         case .unchanged: return .present
         case .customized:
             warn(
@@ -247,7 +269,7 @@ struct Submission {
         }
     }
 
-    private mutating func warn(_ texts: [String], about index: Int) {
+    mutating func warn(_ texts: [String], about index: Int) {
         for text in texts where warnings[index]?.contains(text) != true { warnings[index, default: []].append(text) }
     }
 

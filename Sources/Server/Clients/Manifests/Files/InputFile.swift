@@ -40,7 +40,7 @@ package struct InputError: Error, CustomStringConvertible {
 /// Counts what was not read in directories and archives. A hidden or ignored directory counts once.
 package struct SkippedFiles: Sendable {
     package enum Reason: CaseIterable, Sendable {
-        case foreign, hidden, ignored, archive, brokenLink, linkToParent, invalidName
+        case foreign, hidden, ignored, archive, brokenLink, linkToParent, invalidName, subdirectory, vendored
     }
 
     package var counts: [Reason: Int] = [:]
@@ -62,6 +62,8 @@ package struct SkippedFiles: Sendable {
             case .brokenLink: "\(count) broken link\(plural)"
             case .linkToParent: "\(count) link\(plural) to a parent directory"
             case .invalidName: "\(count) path\(plural) whose name is not UTF-8 (rename one to read it)"
+            case .subdirectory: "\(count) \(count == 1 ? "subdirectory" : "subdirectories") (see -R)"
+            case .vendored: "\(count) tree\(plural) of vendored Go modules"
             }
         }
         return parts.isEmpty ? nil : "skipped " + parts.joined(separator: ", ")

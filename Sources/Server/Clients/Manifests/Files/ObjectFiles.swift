@@ -7,6 +7,8 @@ package struct ObjectFiles {
     package var skipped = SkippedFiles()
     /// Whether the search of a directory skips what git ignores.
     package var skipsIgnored: Bool = false
+    /// Whether the search of a directory includes its subdirectories.
+    package var isRecursive: Bool = true
     /// Of the files that are read in directories and archives.
     package var extensions: Set<String> = ["yaml", "yml", "json", "pb", "gz"]
     package let purpose: ManifestReader.Purpose

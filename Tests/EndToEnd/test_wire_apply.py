@@ -1,0 +1,284 @@
+"""martlet-wire apply, with kubectl apply --server-side as its judge, on Martlet and on kube-apiserver."""
+
+import json
+import random
+import subprocess
+
+import pytest
+import yaml
+
+from changes import deployment
+from kubectl import Kubectl
+from plane import BIN, ControlPlane
+from repositories import RENDERERS, manifest, needs_renderers, serving, write
+from seeds import seeds
+from upstream import SERVER, MixedCluster, needs_kubernetes
+
+KINDS = "deployments,services,configmaps,boats"
+
+
+def definition(kind="Boat", scope="Namespaced"):
+    crew = {
+        "type": "array",
+        "x-kubernetes-list-type": "map",
+        "x-kubernetes-list-map-keys": ["name"],
+        "items": {"type": "object", "required": ["name"], "properties": {"name": {"type": "string"}}},
+    }
+    spec = {"type": "object", "properties": {"sails": {"type": "integer", "default": 1}, "crew": crew}}
+    schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}
+    fields = {
+        "group": "example.com",
+        "scope": scope,
+        "names": {"plural": f"{kind.lower()}s", "kind": kind},
+        "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
+    }
+    name = f"{kind.lower()}s.example.com"
+    return manifest("CustomResourceDefinition", name, f"spec: {json.dumps(fields)}", "apiextensions.k8s.io/v1")
+
+
+def settings(name="settings", **data):
+    return manifest("ConfigMap", name, f"data: {json.dumps(data)}")
+
+
+def joined(*documents):
+    return "\n---\n".join(documents)
+
+
+def encoded(text):
+    return subprocess.run([BIN / "martlet-wire", "encode"], input=text.encode(), capture_output=True, check=True).stdout
+
+
+class Namespace:
+    def __init__(self, kubeconfig, name):
+        self.kubeconfig, self.name = kubeconfig, name
+        self.kubectl = Kubectl(kubeconfig, "-n", name)
+        self.kubectl("create", "namespace", name)
+
+    def run(self, *words, source="", command="apply", cwd=None):
+        return subprocess.run(
+            [BIN / "martlet-wire", command, "--kubeconfig", self.kubeconfig, "-n", self.name, *words],
+            input=source if isinstance(source, bytes) else source.encode(),
+            capture_output=True,
+            timeout=300,
+            cwd=cwd,
+            env={"PATH": RENDERERS},
+        )
+
+    def apply(self, source, *flags, status=0, command="apply"):
+        done = self.run(*flags, "-f", "-", source=source, command=command)
+        assert done.returncode == status, done.stderr.decode()
+        return done.stderr.decode()
+
+    def data(self):
+        maps = self.kubectl.json("get", "configmaps")["items"]
+        return {one["metadata"]["name"]: one.get("data") for one in maps if one["metadata"]["name"][:5] != "kube-"}
+
+    def state(self, kinds=KINDS):
+        """The objects and their owners, without what differs between two namespaces."""
+        text = self.kubectl("get", kinds, "--show-managed-fields", "-o", "json").replace(self.name, "NAMESPACE")
+        objects = json.loads(text)["items"]
+        for one in objects:
+            metadata = one["metadata"]
+            for key in ("uid", "resourceVersion", "creationTimestamp"):
+                del metadata[key]
+            owners = [{**entry, "time": ""} for entry in metadata.get("managedFields", [])]
+            metadata["managedFields"] = sorted(owners, key=lambda entry: json.dumps(entry, sort_keys=True))
+            for key in ("clusterIP", "clusterIPs"):
+                one.get("spec", {}).pop(key, None)
+        return objects
+
+
+@pytest.fixture(scope="module", params=["martlet", pytest.param("kubernetes", marks=needs_kubernetes)])
+def kubeconfig(request, tmp_path_factory):
+    """Neither server has controllers, whose writes would differ between the namespaces."""
+    folder = tmp_path_factory.mktemp("server")
+    if request.param == "martlet":
+        plane = ControlPlane(folder, "--disable", "controllers,scheduler").start()
+        path, close = plane.kubeconfig, plane.stop
+    else:
+        cluster = MixedCluster(folder)
+        cluster.use(SERVER, "kubernetes")
+        path, close = folder / "admin.conf", cluster.close
+    Kubectl(path)("create", "-f", "-", stdin=definition())
+    Kubectl(path)("wait", "--for=condition=Established", "crd/boats.example.com", "--timeout=120s")
+    yield path
+    close()
+
+
+@pytest.fixture
+def place(kubeconfig, request):
+    return Namespace(kubeconfig, request.node.originalname.replace("_", "-")[:63].rstrip("-"))
+
+
+def version_of_shop(chance, slip):
+    def some(**fields):
+        return {key: value for key, value in fields.items() if chance.random() < 0.6}
+
+    def entries():
+        return some(**{key: chance.choice("xy") for key in "abc"})
+
+    def one(kind, version, **rest):
+        metadata = {"name": "shop", **some(labels=entries(), annotations=entries())}
+        return {"apiVersion": version, "kind": kind, "metadata": metadata, **rest}
+
+    ports = chance.sample([80, 443, 8080], chance.randint(1, 3))
+    container = {"name": "web", "image": f"web:{chance.randint(1, 2)}"} | some(
+        env=[{"name": name, "value": value} for name, value in entries().items()],
+        ports=[{"containerPort": port} for port in ports],
+        resources={"limits": some(cpu=chance.choice(["500m", "1"]), memory="1Gi")},
+        args=chance.sample(["-a", "-b"], chance.randint(0, 2)),
+    )
+    container |= {"imagePullPolicy": "Never"} if chance.random() < 0.1 else {}
+    containers = [container, *some(log={"name": "log", "image": "log:1"}).values()]
+    pod = {"containers": containers, **some(automountServiceAccountToken=False), **slip}
+    spec = {"selector": {"matchLabels": {"app": "web"}}, **some(replicas=chance.randint(0, 2), paused=False)}
+    spec["template"] = {"metadata": {"labels": {"app": "web"}, **some(creationTimestamp=None)}, "spec": pod}
+    return [
+        one("Deployment", "apps/v1", spec=spec),
+        one("Service", "v1", spec={"ports": [{"name": f"p{port}", "port": port} for port in ports]}),
+        one("ConfigMap", "v1", **some(data=entries())),
+        one("Boat", "example.com/v1", spec=some(sails=chance.randint(1, 3), crew=[{"name": n} for n in entries()])),
+    ]
+
+
+@pytest.mark.parametrize("seed", seeds(range(12)))
+def test_alternating_with_kubectl_gives_the_objects_and_owners_of_kubectl(kubeconfig, seed):
+    chance = random.Random(seed)
+    alone, mixed = (Namespace(kubeconfig, f"{name}-{seed}") for name in ("alone", "mixed"))
+    for step in range(8):
+        way = chance.choice(["client", "client", "kubectl", "wire", "wire", "wire"]) if step else "client"
+        is_slip = way != "client" and chance.random() < 0.1
+        objects = version_of_shop(chance, {"suspend": True} if is_slip else {})
+        text = yaml.safe_dump_all(objects)
+        options = [("--force-conflicts", 0.3), ("--field-manager=pipeline", 0.1), ("--dry-run=server", 0.1)]
+        flags = [] if way == "client" else ["--server-side", *(flag for flag, p in options if chance.random() < p)]
+        expected = alone.kubectl.run("apply", *flags, "-f", "-", stdin=text).returncode
+        if way == "wire":
+            as_list = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
+            mixed.apply(chance.choice([text, as_list, encoded(text)]), *flags, status=expected)
+        else:
+            assert mixed.kubectl.run("apply", *flags, "-f", "-", stdin=text).returncode == expected
+        assert mixed.state() == alone.state(), f"step {step}: {way} {flags}\n{text}"
+        if chance.random() < 0.25:
+            edit = chance.choice([("scale", "deploy/shop", "--replicas=5"), ("label", "--overwrite", "boat/shop", "a=z")])
+            for namespace in (alone, mixed):
+                namespace.kubectl(*edit)
+
+
+def test_it_takes_over_what_submit_has_applied(place):
+    place.apply(settings(a="1", b="1", c="1"), "--apply", command="submit")
+    assert "--force-conflicts" in place.apply(settings(a="2"), "--field-manager", "other", status=1)
+    assert place.apply(settings(a="2", b="1"), "--dry-run") == "1 of 1 objects applied (dry run)\n"
+    place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"d": "1"}}')
+    assert 'conflict with "kubectl-patch"' in place.apply(settings(a="2", d="2"), status=1)
+    assert place.data() == {"settings": {"a": "1", "b": "1", "c": "1", "d": "1"}}
+    place.apply(settings(a="2", b="1"))
+    assert place.data() == {"settings": {"a": "2", "b": "1", "d": "1"}}
+    place.kubectl("apply", "--server-side", "-f", "-", stdin=settings(a="3"))
+    assert place.data() == {"settings": {"a": "3", "d": "1"}}
+
+
+def test_a_slip_is_rejected_with_its_line_also_after_a_conversion(place):
+    slip = deployment("{name: web, image: web, imagePulPolicy: Never}")
+    message = place.apply(slip, status=1)
+    assert "standard input, line 9: Deployment: " in message and 'did you mean "imagePullPolicy"?' in message
+    for flags in ((), ("--validate=false",)):
+        assert ".imagePulPolicy: field not declared in schema" in place.apply(encoded(slip), *flags, status=1)
+    assert "line 5: Boat: " in place.apply(manifest("Boat", "b", "spec: {sail: 1}", "example.com/v1"), status=1)
+    assert place.state() == []
+    for command, status in (("decode", 0), ("validate", 1)):
+        done = subprocess.run([BIN / "martlet-wire", command, "-f", "-"], input=encoded(slip), capture_output=True)
+        assert done.returncode == status
+        assert b'unknown field "spec.template.spec.containers[0].imagePulPolicy"' in done.stdout + done.stderr
+    assert "1 of 1 objects created" in place.apply(encoded(slip), command="submit")
+
+
+def test_a_conflict_names_its_manager_its_line_and_the_remedy(place):
+    place.apply(deployment())
+    place.kubectl("set", "image", "deployment/web", "web=web:2")
+    assert place.apply(deployment(), status=1).splitlines()[0] == (
+        'standard input, line 9: Deployment: "web" has a conflict with "kubectl-set" using apps/v1: '
+        '.spec.template.spec.containers[name="web"].image (remove the fields from the file, or use --force-conflicts)'
+    )
+    place.apply(deployment(), "--force-conflicts")
+
+
+def test_the_last_value_of_a_repeated_key_counts(place):
+    for text in ("data: {a: b}\ndata: {c: d, c: e}", '"data": {"a": "b"}, "data": {"c": "d", "c": "e"}'):
+        as_json = f'{{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {{"name": "settings"}}, {text}}}'
+        source = as_json if text[0] == '"' else manifest("ConfigMap", "settings", text)
+        assert 'warning: duplicate field "data"' in place.apply(source)
+        assert place.data() == {"settings": {"c": "e"}}
+        place.apply(encoded(source))
+        assert place.data() == {"settings": {"c": "e"}}
+
+
+def test_only_namespaced_objects_can_contradict_the_namespace(place):
+    def elsewhere(kind, version):
+        return json.dumps({"apiVersion": version, "kind": kind, "metadata": {"name": "far", "namespace": "default"}})
+
+    message = place.apply(joined(elsewhere("ConfigMap", "v1"), elsewhere("Boat", "example.com/v1"), settings()), status=1)
+    assert message.count('its namespace "default" does not match') == 2 and "1 of 3 objects applied" in message
+    harbor, role = elsewhere("Harbor", "example.com/v1"), elsewhere("ClusterRole", "rbac.authorization.k8s.io/v1")
+    place.apply(joined(harbor, role, definition("Harbor", "Cluster")))
+    place.apply(harbor)
+    place.apply(manifest("ConfigMap", "numbered", "  namespace: 2027"), status=1)
+
+
+def test_a_saved_object_is_applied_as_it_is(place):
+    place.kubectl("apply", "-f", "-", stdin=settings(a="1", b="1"))
+    saved = place.kubectl.json("get", "configmap", "settings") | {"data": {"a": "1"}}
+    place.apply(json.dumps(saved))
+    assert place.data() == {"settings": {"a": "1"}}
+    assert "the object has been modified" in place.apply(json.dumps(saved), status=1)
+
+
+@needs_renderers
+def test_files_are_found_as_kubectl_finds_them(place, tmp_path):
+    names = {"top/a.yaml": "a", "top/old/b.yaml": "b", "c.yaml": "c", "d.yml": "d", "site/e.yaml": "e", "f/f.yaml": "f"}
+    write(tmp_path, {path: settings(name) for path, name in names.items()} | {"f/kustomization.yaml": "resources: [f.yaml]"})
+
+    def added(*words, status=0):
+        before = set(place.data())
+        done = place.run(*words, cwd=tmp_path)
+        assert done.returncode == status, done.stderr
+        return "".join(sorted(set(place.data()) - before)), done.stderr.decode()
+
+    assert added("-f", "top") == ("a", "skipped 1 subdirectory (see -R)\n1 of 1 objects applied\n")
+    assert added("-R", "-f", "top")[0] == "b"
+    assert added("--dry-run", "-f", "c.yaml", "--validate")[0] == ""
+    assert added("--dry-run=none", "-f", "c.yaml,*.yml")[0] == "cd"
+    with serving(tmp_path / "site") as (url, _):
+        assert "HTTP 404" in added("-f", f"{url}/missing.yaml", status=66)[1]
+        assert added("-f", f"{url}/moved/e.yaml")[0] == "e"
+    assert "use -k f" in added("-f", "f", status=65)[1]
+    for words in (("-k", "f", "-f", "top"), ("-k", "f", "-R"), (), ("-k", "f", "--dry-run=client"), ("-k", "f", "--prune")):
+        assert added(*words, status=64)[0] == ""
+    assert added("-k", "f")[0] == "f"
+
+
+def test_an_atomic_apply_takes_over_all_objects_or_none(plane):
+    place = Namespace(plane.kubeconfig, "atomic")
+    place.kubectl("apply", "-f", "-", stdin=settings("one", a="1", b="1"))
+    place.apply(settings("two", a="1", b="1"), "--apply", command="submit")
+    before = place.state("configmaps")
+    edit = joined(settings("one", a="2"), settings("two", a="2"), settings("three", a="2"))
+    message = place.apply(joined(edit, settings("Four")), "--atomic", status=1)
+    assert len(message.splitlines()) == 2 and "0 of 4 objects applied" in message
+    assert place.apply(edit, "--atomic", "--dry-run") == "3 of 3 objects applied (dry run)\n"
+    assert [one for one in place.state("configmaps") if one in before] == before
+    assert place.apply(edit, "--atomic") == "3 of 3 objects applied\n"
+    assert place.data() == {name: {"a": "2"} for name in ("one", "two", "three")}
+
+
+@pytest.mark.parametrize("flags", [(), ("--atomic",)])
+def test_a_takeover_succeeds_while_controllers_write_the_objects(plane, flags):
+    place = Namespace(plane.kubeconfig, f"busy-{len(flags)}")
+
+    def workloads(container):
+        return joined(*(deployment(container, app=f"w{n}", name=f"w{n}") for n in range(20)))
+
+    place.kubectl("apply", "-f", "-", stdin=workloads("{name: web, image: 'web:1', env: [{name: OLD}]}"))
+    assert place.apply(workloads("{name: web, image: 'web:2'}"), *flags) == "20 of 20 objects applied\n"
+    pods = [one["spec"]["template"]["spec"] for one in place.kubectl.json("get", "deployments")["items"]]
+    assert [(pod["containers"][0]["image"], pod["containers"][0].get("env")) for pod in pods] == [("web:2", None)] * 20
