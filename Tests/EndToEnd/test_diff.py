@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from changes import CLAIM, Change, deployment
+from changes import CLAIM, Change, deployment, flux
 from repositories import (
     application,
     boat,
@@ -322,3 +322,61 @@ def test_a_release_that_is_no_longer_rendered(tmp_path, edit):
     change = Change(tmp_path, {**old, "argocd/web.yaml": before}, {"argocd/web.yaml": after})
     assert change.objects() == ["changed Application web: spec.source.targetRevision"]
     assert ["another revision" in one["reason"] for one in change.report["notCompared"]] == [True]
+
+
+SWITCHES = {
+    "file": ({"app/data.yaml": CLAIM}, "data.yaml"),
+    "patch": ({"app/more.yaml": service(port=81)}, "]\npatches: [{path: more.yaml}"),
+    "file of a directory": ({"app/disks/data.yaml": CLAIM}, "disks/data.yaml"),
+    "base": ({"disks/data.yaml": CLAIM, "disks/kustomization.yaml": "resources: [data.yaml]"}, "../disks"),
+    "Flux application": ({"app/disks/ks.yaml": flux("disks", "disks"), "disks/data.yaml": CLAIM}, "disks/ks.yaml"),
+}
+
+
+@pytest.mark.parametrize("what", SWITCHES)
+def test_switching_on_removes_nothing_and_switching_off_adds_nothing(tmp_path, what):
+    files, entry = SWITCHES[what]
+    files = {**files, "app/web.yaml": service()}
+    off, on = ({"app/kustomization.yaml": f"namespace: shop\nresources: [web.yaml, {one}]"} for one in ("", entry))
+    added = Change(tmp_path / "on", files | off, on).objects()
+    removed = Change(tmp_path / "off", files | on, off).objects()
+    if what == "patch":
+        assert {line.split(":")[0] for line in added + removed} == {"changed Service web"}
+        return
+    assert {line.split()[0] for line in added} == {"added"} and "added PersistentVolumeClaim data:" in added
+    assert {line.split()[0] for line in removed} == {"removed"}
+    assert "removed PersistentVolumeClaim data: !deletion" in removed
+
+
+def test_a_claim_that_goes_while_its_base_is_included_is_removed(tmp_path):
+    old = {
+        "app/kustomization.yaml": "resources: [web.yaml]",
+        "app/web.yaml": service(),
+        "db/kustomization.yaml": "resources: [all.yaml]",
+        "db/all.yaml": f"{service('db')}\n---\n{CLAIM}",
+    }
+    change = Change(tmp_path, old, {"app/kustomization.yaml": "resources: [web.yaml, ../db]", "db/all.yaml": service("db")})
+    assert change.objects() == ["added Service db:", "removed PersistentVolumeClaim data: !deletion"]
+
+
+def job(image, word):
+    pod = {"restartPolicy": "Never", "containers": [{"name": "a", "image": image, "args": [word]}]}
+    return {"job.yaml": manifest("Job", "once", f"spec: {json.dumps({'template': {'spec': pod}})}", "batch/v1")}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "finding"),
+    [
+        (("a:1", "$(HOST)"), ("a:2", "$(HOST)"), "invalid-value"),
+        (("a:1", "${HOME}"), ("a:2", "${HOME}"), "invalid-value"),
+        (("a", "ls $HOME"), ("a", "ls $PWD"), "invalid-value"),
+        (("a:${TAG}", "x"), ("b:${TAG}", "x"), "invalid-value"),
+        (("a:1", "x"), ("a:${TAG}", "x"), "invalid-value?"),
+        (("a:${TAG}", "$(HOST)"), ("a:${TAG}", "$(HOST)"), None),
+    ],
+)
+def test_a_variable_hides_no_rejected_update(tmp_path, old, new, finding):
+    change = Change(tmp_path, job(*old), job(*new))
+    assert [line.split()[1] for line in change.findings(".", "--previous", "../old")] == [finding] * bool(finding)
+    if finding:
+        assert ("!rejected" in change.objects()[0]) == (finding[-1] != "?")

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from changes import CLAIM, URL, Change, archive, custom, deployment, flux, publish
+from changes import CLAIM, OWN_SOURCE, URL, Change, archive, custom, deployment, flux, publish
 from repositories import (
     RENDERERS,
     Repository,
@@ -243,3 +243,55 @@ def test_a_kustomization_uses_its_committed_chart(tmp_path):
         old["a/kustomization.yaml"] = f"namePrefix: a-\nhelmCharts: [{{name: web, repo: '{url}', version: 1.0.0}}]"
         change = Change(tmp_path, old, {"a/charts/web-1.0.0/web/templates/claim.yaml": ""})
         assert REMOVED_CLAIM.replace("data", "a-data") in change.objects("--allow-network")
+
+
+def flux_controller(version, *arguments):
+    name = f"kustomize-controller\n  labels: {{app.kubernetes.io/version: {version}}}"
+    return deployment(json.dumps({"name": "manager", "image": "a", "args": arguments}), name=name)
+
+
+GATE = "--feature-gates=StrictPostBuildSubstitutions"
+
+
+@pytest.mark.parametrize(
+    ("controller", "rule"),
+    [
+        (None, "unset-variable?"),
+        (("v2.8.1",), "unset-variable?"),
+        (("v2.10.0",), "unset-variable"),
+        (("v2.8.1", f"{GATE}=true"), "unset-variable"),
+        (("v2.9.0", f"{GATE}=false"), "unset-variable?"),
+    ],
+)
+def test_an_unset_variable_is_an_error_only_if_flux_is_known_to_reject_it(tmp_path, controller, rule):
+    script = "run ${REGION} ${EMPTY} ${TARGET}/daily ${DAYS:=7} ${ZONE:=${OTHER}} $${HOME} $PWD"
+    files = {
+        "cluster/backup.yaml": flux("backup", "backup", postBuild={"substitute": {"REGION": "north", "EMPTY": ""}}),
+        "backup/script.yaml": manifest("ConfigMap", "backup", f"data: {{run: '{script}'}}"),
+    }
+    repository = Repository(tmp_path, files | ({"flux/all.yaml": flux_controller(*controller)} if controller else {}))
+    assert found(repository) == [f"backup/script.yaml:1 {rule}"]
+    [message] = (one["message"] for one in repository.report["findings"] if one["rule"] == "unset-variable")
+    assert "Kustomization backup does not set ${OTHER}, ${TARGET} of ConfigMap backup" in message
+
+
+def helm_release(name="web", **spec):
+    return custom("HelmRelease", name, chart={"spec": {"chart": "web", "sourceRef": OWN_SOURCE}}, **spec)
+
+
+def test_a_long_release_name_is_shortened_as_by_flux(tmp_path):
+    name = "observability-production-blackbox-exporter-for-internal-services"
+    release = helm_release(name.removeprefix("observability-"), targetNamespace="observability")
+    change = Change(tmp_path, chart("web", map=manifest("ConfigMap", '"{{ .Release.Name }}"')), {"a/web.yaml": release})
+    assert f"added ConfigMap {name[:40]}-{hashlib.sha256(name.encode()).hexdigest()[:12]}:" in change.objects()
+
+
+@pytest.mark.parametrize(("text", "values", "is_rendered"), [("a", {}, True), ("a,b", {}, False), ("a", {"x": "b"}, False)])
+def test_a_target_path_that_flux_treats_differently_is_not_rendered_as_deployed(tmp_path, text, values, is_rendered):
+    source = {"kind": "ConfigMap", "name": "values", "valuesKey": "x", "targetPath": "x"}
+    files = {
+        **chart("web", service=service()),
+        "a/web.yaml": helm_release(values=values, valuesFrom=[source]),
+        "a/values.yaml": manifest("ConfigMap", "values", f"data: {{x: '{text}'}}"),
+    }
+    assert found(Repository(tmp_path, files)) == ([] if is_rendered else ["a/web.yaml:5 not-rendered?"])

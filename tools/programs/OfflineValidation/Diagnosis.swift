@@ -55,7 +55,9 @@ struct Diagnosis {
     }
 
     func findings(in response: ScratchCluster.Response) -> [Finding] {
-        response.warnings.compactMap { finding(about: $0, .warning) } + (response.error.map(findings(inError:)) ?? [])
+        var errors = response.error.map(findings(inError:)) ?? []
+        for index in errors.indices { errors[index].isAboutUpdate = response.isRejectedUpdate }
+        return response.warnings.compactMap { finding(about: $0, .warning) } + errors
     }
 
     /// Returns nil for an unknown or duplicate field that is not reported.

@@ -26,6 +26,8 @@ package struct Finding: Hashable, Sendable {
     /// In the server's words, with the field.
     package var message: String
     package var suggestion: String?
+    /// Whether the object would be accepted as a new one, but not in place of its previous version.
+    package var isAboutUpdate: Bool = false
     /// The number of further units that have the finding.
     package var otherUnitCount: Int = 0
 

@@ -11,6 +11,7 @@ package enum Rule: String, CaseIterable, Sendable {
     case outsideFile = "outside-file"
     case uncheckedFile = "unchecked-file"
     case placeholder
+    case unsetVariable = "unset-variable"
     case unknownKind = "unknown-kind"
     case missingSchema = "missing-schema"
     case removedAPI = "removed-api"
@@ -51,6 +52,7 @@ package enum Rule: String, CaseIterable, Sendable {
         case .outsideFile: "A kustomization names a file outside its directory"
         case .uncheckedFile: "A changed file leads to no checked object"
         case .placeholder: "A value is invalid, but looks like a placeholder"
+        case .unsetVariable: "A variable of Flux has neither a value nor a default"
         case .unknownKind: "The kind or its API version does not exist"
         case .missingSchema: "A custom resource has no definition or schema"
         case .removedAPI: "The target version no longer serves the API"

@@ -22,6 +22,8 @@ final class ScratchCluster {
         var warnings: [Diagnostic] = []
         /// The object as it is stored.
         var object: EncodedObject?
+        /// Whether a create of the same object would succeed.
+        var isRejectedUpdate: Bool = false
 
         var hasUnknownFields: Bool { warnings.contains { $0.cause == .unknownField } }
     }

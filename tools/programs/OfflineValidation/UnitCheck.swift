@@ -180,7 +180,9 @@ struct UnitCheck {
             add(conflicts, to: index)
             if conflicts.isEmpty, !response.hasUnknownFields || settings.fieldValidation != .strict {
                 let warnings: [Diagnostic] = response.warnings
+                let isValid = response.error == nil
                 response = await apply(manifest, resource, isDryRun: false)
+                response.isRejectedUpdate = isValid && response.error?.code == 422
                 response.warnings += warnings
             } else {
                 response.object = nil
@@ -238,6 +240,10 @@ struct UnitCheck {
     private func create(
         _ manifest: Manifest, _ resource: ResourceDefinition, isDryRun: Bool
     ) async -> ScratchCluster.Response {
+        var manifest = manifest
+        do { try manifest.restoreDroppedFields() } catch {
+            return ScratchCluster.Response(error: .badRequest(error.explanation))
+        }
         var response = await cluster.create(
             manifest.bytes, manifest.isProtobuf ? .protobuf : .json, as: resource, in: namespace(of: manifest),
             isDryRun: isDryRun)

@@ -218,8 +218,14 @@ package struct RepositoryCheck {
         let check = ClusterCheck(
             validator: validator, namespace: namespace, variables: options.settings.variables,
             guesses: unit.release == nil && !unit.isNamed)
-        let verdicts: [Verdict] = try await check.verdicts(
+        var verdicts: [Verdict] = try await check.verdicts(
             for: unit.entries + shared.map { .success($0) }, previous: earlier)
+        let borrowed = shared.filter { setup.isBorrowedLimitRange($0, by: unit) }
+        if !borrowed.isEmpty, verdicts.contains(where: { $0.findings.contains { $0.severity == .error } }) {
+            let others = shared.filter { !setup.isBorrowedLimitRange($0, by: unit) }
+            let own = try await check.verdicts(for: unit.entries + others.map { .success($0) }, previous: earlier)
+            for index in unit.entries.indices { verdicts[index].blame(borrowed, unlessIn: own[index]) }
+        }
         let sources = SourceMap(unit, repository.names)
         let deployments: Deployments? = repository.deployments(of: unit)
         return zip(unit.entries, verdicts).map { entry, verdict in

@@ -51,6 +51,9 @@ struct ClusterCheck {
             verdicts[index].findings =
                 substitution.certain(first[index] ?? [], others: second[index] ?? [])
                 + substitution.doubts(about: verdicts[index].findings)
+            guard let earlier = previous[index] else { continue }
+            verdicts[index].findings += substitution.updates(
+                first[index] ?? [], others: second[index] ?? [], from: earlier)
         }
         return verdicts
     }

@@ -1,4 +1,5 @@
 import Manifests
+import OfflineValidation
 import Wire
 
 /// The namespaces, limit ranges and admission policies that apply to the objects of other units.
@@ -48,6 +49,15 @@ struct SharedSetup {
         }
     }
 
+    /// Whether only the layout suggests that a LimitRange is in the unit's cluster, since it is in a sibling directory.
+    func isBorrowedLimitRange(_ manifest: Manifest, by unit: Unit) -> Bool {
+        manifest.identity.qualifiedKind == "LimitRange"
+            && !offers.contains { offer in
+                (offer.scope == Path.root || offer.directory.contains(unit.directory))
+                    && offer.manifests.contains { $0.origin.file == manifest.origin.file }
+            }
+    }
+
     /// Returns what applies to a unit from other units. Of several objects with one name, the nearest counts.
     func manifests(for unit: Unit, at index: Int, namespace: String) -> [Manifest] {
         func nearness(_ offer: Offer) -> Int { offer.directory.commonAncestor(with: unit.directory).components.count }
@@ -69,6 +79,18 @@ struct SharedSetup {
                 default: kinds.contains(manifest.identity.kind)
                 }
             return isNeeded && known.insert(key).inserted
+        }
+    }
+}
+
+extension Verdict {
+    /// Turns the errors that the object has only with these LimitRanges into warnings that name them.
+    mutating func blame(_ ranges: [Manifest], unlessIn own: Verdict) {
+        let names = ranges.map { "\($0.identity.name) of \($0.origin.file)" }.joined(separator: ", ")
+        for (index, finding) in findings.enumerated()
+        where finding.severity == .error && !own.findings.contains(finding) {
+            findings[index].severity = .warning
+            findings[index].suggestion = "only if its cluster has the LimitRange \(names)"
         }
     }
 }

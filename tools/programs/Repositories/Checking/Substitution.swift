@@ -79,6 +79,38 @@ struct Substitution {
         }
     }
 
+    /// Returns the findings about an update that ``certain(_:others:)`` drops, because their messages quote a stand-in.
+    ///
+    /// A variable has one value in both versions, so they differ whatever it is. A new variable may have the old value.
+    func updates(_ findings: [Finding], others: [Finding], from previous: Manifest) -> [Finding] {
+        guard previous.bytes != original.bytes else { return [] }
+        let hasSameVariables = unknownValues(in: previous) == unknownValues(in: original)
+        let reported = certain(findings, others: others)
+        return findings.compactMap { finding in
+            guard finding.isAboutUpdate && finding.rule != .admissionPolicy || finding.rule == .unusablePrevious,
+                !reported.contains(finding),
+                others.contains(where: { ($0.rule, $0.path, $0.cause) == (finding.rule, finding.path, finding.cause) })
+            else { return nil }
+            var finding = finding
+            finding.value = nil
+            if finding.rule == .unusablePrevious {
+                finding.message = "checked as a new object, because its previous version has unknown values"
+            } else if hasSameVariables {
+                finding.message = "\(finding.field): an update cannot make this change"
+            } else {
+                finding.severity = .warning
+                finding.message = "\(finding.field): the update is rejected, unless its variables keep the old values"
+            }
+            return finding
+        }
+    }
+
+    /// Text that only looks like a placeholder is left out, since it is usually a variable of the container.
+    private func unknownValues(in manifest: Manifest) -> [ArraySlice<UInt8>] {
+        Placeholder.all(in: manifest.bytes).filter { !$0.isGuess && $0.variable.flatMap { variables[$0] } == nil }
+            .map { manifest.bytes[$0.range] }
+    }
+
     /// Returns warnings for the rejected values that only look like placeholders, since nothing may replace them.
     func doubts(about findings: [Finding]) -> [Finding] {
         let rejected: [Finding] = findings.filter { $0.severity == .error && $0.rule != .unknownField }

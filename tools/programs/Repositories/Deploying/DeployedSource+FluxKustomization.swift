@@ -76,6 +76,7 @@ extension DeployedSource {
     private mutating func readVariables(_ postBuild: ValueMap) {
         leaveOutKeys(of: postBuild, at: "spec.postBuild", otherThan: "substitute substituteFrom")
         var variables = FluxVariables()
+        variables.isStrict = context.written.hasStrictFlux
         for reference in postBuild.maps("substituteFrom") {
             guard let found = object(reference), let content = found.content else {
                 variables.areComplete = false

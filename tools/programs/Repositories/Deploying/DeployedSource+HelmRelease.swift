@@ -1,5 +1,6 @@
 import Encodings
 import Manifests
+import PKI
 import Wire
 
 extension DeployedSource {
@@ -56,8 +57,7 @@ extension DeployedSource {
         }
         let target: String = spec.text("targetNamespace")
         let name: String = (target.isEmpty ? "" : "\(target)-") + manifest.identity.name
-        // Flux shortens a long name with a hash.
-        release.name = Self.known(spec.text("releaseName"), String(name.prefix(40 + 13).dropLast { $0 == "-" }))
+        release.name = Self.known(spec.text("releaseName"), name).map(Self.shortened(releaseName:))
         release.namespace = Self.known(target, manifest.identity.namespace)
         release.skipsDefinitions = spec.text("install", "crds") == "Skip"
         release.skipsSchema = spec[at: "install", "disableSchemaValidation"] == .bool(true)
@@ -71,6 +71,12 @@ extension DeployedSource {
             leaveOutKeys(of: overlay, at: "spec.postRenderers[\(index)].kustomize", otherThan: "patches images")
             deployment.postRenderers.append(overlay.keeping("patches images"))
         }
+    }
+
+    /// As Flux fits a name into Helm's limit.
+    private static func shortened(releaseName name: String) -> String {
+        guard name.utf8.count > 53 else { return name }
+        return "\(name.prefix(40))-\(Hexadecimal.encode(SHA256.digest(Array(name.utf8))).prefix(12))"
     }
 
     private mutating func addValuesFiles(of chart: ValueMap) {
@@ -92,11 +98,15 @@ extension DeployedSource {
         }
         if found.identity.kind == "Secret" { release.hasSecretValues = true }
         guard let target = reference["targetPath"]?.asString else { return addValues(text, at: field) }
+        if spec[at: "values", target] != nil { leaveOut("its inline values set \(target) too", at: field) }
         if reference["literal"] == .bool(true) {
             release.parameters.append(.literal(target, text))
         } else if ["'", "\""].contains(where: { text.hasPrefix($0) && text.hasSuffix($0) }) {
             release.parameters.append(.string(target, String(text.dropFirst().dropLast())))
         } else {
+            if text.replacing("\\,", with: "").contains(","), !text.hasPrefix("{") {
+                leaveOut("Flux splits the value of \(target) at its commas", at: field)
+            }
             release.parameters.append(.typed(target, text))
         }
     }

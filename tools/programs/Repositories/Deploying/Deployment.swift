@@ -44,11 +44,11 @@ struct Deployment: Sendable {
     /// Whether the objects stay when the deployment is deleted.
     var orphans = false
 
-    /// Applies what Flux does after the build. Adds the variables that have no known value to `unknown`.
-    func completed(_ rendered: Manifest, unknown: inout Set<String>) -> Manifest {
+    /// Applies what Flux does after the build. Adds the variables that have no value to `missing`.
+    func completed(_ rendered: Manifest, missing: inout FluxVariables.Missing) -> Manifest {
         let mayHaveVariables: Bool = variables != nil && rendered.bytes.contains(UInt8(ascii: "$"))
         guard mayHaveVariables || !metadata.isEmpty, var object = rendered.content else { return rendered }
-        if let variables { object = variables.substituted(in: object, unknown: &unknown) }
+        if let variables { object = variables.substituted(in: object, missing: &missing) }
         for key in ["labels", "annotations"] {
             for entry in metadata.map(key).entries { object[at: "metadata", key, entry.key] = entry.value }
         }

@@ -3,11 +3,21 @@ import Wire
 
 /// The `postBuild` variables of a Flux Kustomization.
 struct FluxVariables: Sendable {
+    /// The names of the variables that have no value in an object.
+    struct Missing {
+        /// Only the cluster has their values.
+        var unknown: Set<String> = []
+        /// Nothing sets them, and they have no default.
+        var unset: Set<String> = []
+    }
+
     var values: [String: String] = [:]
     /// The variables of Secrets and encrypted ConfigMaps, which are never substituted.
     var withheld: Set<String> = []
     /// False if the cluster may have further variables.
     var areComplete = true
+    /// Whether the repository's Flux is known to fail at an unset variable.
+    var isStrict: Bool = false
 
     private static let switchKey = "kustomize.toolkit.fluxcd.io/substitute"
     private static let addedBytesMax: Int = 256 << 20
@@ -18,26 +28,26 @@ struct FluxVariables: Sendable {
         return values.values.allSatisfy { $0.utf8.count <= Self.addedBytesMax / max(1, count) }
     }
 
-    func substituted(in object: ValueMap, unknown: inout Set<String>) -> ValueMap {
+    func substituted(in object: ValueMap, missing: inout Missing) -> ValueMap {
         let isDisabled: Bool = ["labels", "annotations"].contains {
             object.text("metadata", $0, Self.switchKey) == "disabled"
         }
         guard !isDisabled, !values.isEmpty || !withheld.isEmpty || !areComplete else { return object }
-        return substituted(value: .map(object), &unknown).asMap ?? object
+        return substituted(value: .map(object), &missing).asMap ?? object
     }
 
-    private func substituted(value: Value, _ unknown: inout Set<String>) -> Value {
+    private func substituted(value: Value, _ missing: inout Missing) -> Value {
         switch value {
-        case .list(let list): return .list(list.map { substituted(value: $0, &unknown) })
+        case .list(let list): return .list(list.map { substituted(value: $0, &missing) })
         case .map(let map):
             var result = ValueMap()
             for entry in map.entries {
-                let key: String = substituted(text: entry.key, &unknown)
-                result[key] = substituted(value: entry.value, &unknown)
+                let key: String = substituted(text: entry.key, &missing)
+                result[key] = substituted(value: entry.value, &missing)
             }
             return .map(result)
         case .string(let written):
-            let text: String = substituted(text: written, &unknown)
+            let text: String = substituted(text: written, &missing)
             // Flux substitutes in YAML that quotes only what needs it, so the result can be of another type.
             guard text != written, written.first.map({ $0 == "$" || $0.isNumber }) == true,
                 !["\n", ": ", " #"].contains(where: { written.contains($0) })
@@ -47,7 +57,7 @@ struct FluxVariables: Sendable {
         }
     }
 
-    private func substituted(text: String, _ unknown: inout Set<String>) -> String {
+    private func substituted(text: String, _ missing: inout Missing) -> String {
         var result = ""
         var rest: Substring = text[...]
         while let start = rest.firstIndex(of: "$") {
@@ -64,8 +74,8 @@ struct FluxVariables: Sendable {
                 return depth >= 0
             }
             guard depth < 0 else { break }
-            let known: String? = value(of: expression)
-            if known == nil { unknown.insert(String(Self.name(in: expression))) }
+            let known: String? = value(of: expression, &missing)
+            if known == nil { missing.unknown.insert(String(Self.name(in: expression))) }
             result += known ?? "${\(expression)}"
             rest = rest[expression.endIndex...].dropFirst()
         }
@@ -73,17 +83,18 @@ struct FluxVariables: Sendable {
     }
 
     /// Knows `NAME`, and `NAME:=default` with a text or another plain variable as the default.
-    private func value(of expression: Substring) -> String? {
+    private func value(of expression: Substring, _ missing: inout Missing) -> String? {
         let name: Substring = Self.name(in: expression)
         guard let value = value(named: String(name)) else { return nil }
         let operation: Substring = expression[name.endIndex...]
+        if operation.isEmpty, !name.isEmpty, values[String(name)] == nil { missing.unset.insert(String(name)) }
         if operation.isEmpty { return value }
         guard let sign = [":=", ":-", "="].first(where: { operation.hasPrefix($0) }) else { return nil }
         guard value.isEmpty else { return value }
         let standard: Substring = operation.dropFirst(sign.count)
         guard standard.contains("${") else { return String(standard) }
         let inner = String(Self.name(in: standard.dropFirst(2)))
-        return String(standard) == "${\(inner)}" ? self.value(named: inner) : nil
+        return String(standard) == "${\(inner)}" ? self.value(of: inner[...], &missing) : nil
     }
 
     private func value(named name: String) -> String? {

@@ -19,6 +19,10 @@ struct UnitComparison {
         private(set) var byID: [Unit.ID: Unit] = [:]
         let deployedFiles: DeployedFiles
         private let graph: IncludeGraph
+        /// The files that a kustomization or a chart reads, and the directories of included kustomizations.
+        private var included: Set<String> = []
+        /// The objects as they are applied, by their files.
+        private var objects: [String: [ObjectIdentity]] = [:]
 
         init(_ repository: Repository, _ version: Omission.Version, names: PathNames) {
             self.version = version
@@ -32,7 +36,28 @@ struct UnitComparison {
                 let problems: [String] = unit.entries.filter { $0.manifest == nil }.map(\.file)
                 if unit.isSelected, !unit.isAsApplied || !problems.isEmpty { failed.insert(id(unit.id)) }
                 unreadFiles.formUnion((problems + (unit.needsRendering ? [] : unit.notes.map(\.origin.file))).map(name))
+                for manifest in unit.manifests where unit.isRendered {
+                    objects[name(manifest.origin.file), default: []].append(manifest.identity)
+                }
             }
+            for path in graph.targets(of: .input) {
+                included.insert(names[Kustomization.fileNames.contains(path.name) ? path.parent : path])
+            }
+        }
+
+        /// Whether an object stands alone only in this version, since a kustomization of the other one includes it.
+        ///
+        /// Its own unit then appears or disappears, which adds and removes nothing.
+        func isIncluded(_ manifest: Manifest, of unit: Unit, onlyIn other: Side) -> Bool {
+            let file = name(manifest.origin.file)
+            let start = (unit.deployer?.path ?? (unit.needsRendering ? unit.directory : nil)).map { names[$0] } ?? file
+            guard !unit.isNamed, other.included.contains(start), !included.contains(start) else { return false }
+            guard graph.isApplied(unit) else { return true }
+            // A plain directory that gets its own kustomization is compared with it.
+            let isConverted = other.byID[Unit.ID(directory: id(unit.id).directory, variant: "kustomization")] != nil
+            let name = ObjectKey.withoutHash(manifest.identity.name).dropLast { $0 == "-" }
+            return (unit.needsRendering || !isConverted)
+                && other.objects[file]?.contains { $0.kind == manifest.identity.kind && $0.name.contains(name) } == true
         }
 
         func id(_ own: Unit.ID) -> Unit.ID { names.trees?.current(own) ?? own }
@@ -151,7 +176,8 @@ struct UnitComparison {
             let isFatal: Bool = !unit.isAsApplied && index == unit.notes.count - 1
             for finding in note.findings where finding.rule != .outsideFile {
                 let isShown: Bool =
-                    finding.rule == .missingPath || finding.rule == .notRendered && !(isFatal && unit.quotesTool)
+                    [.missingPath, .unsetVariable].contains(finding.rule)
+                    || finding.rule == .notRendered && !(isFatal && unit.quotesTool)
                 let text = String(finding.message.trimmingPrefix("not checked: "))
                 let reason: String =
                     isShown
@@ -195,7 +221,8 @@ struct UnitComparison {
         for (entry, manifest) in edited {
             let file: String = new.name(manifest.origin.file)
             guard let verdict = verdicts[entry], !old.lacksDependency(of: manifest, in: unit.id),
-                earlier[entry] != nil || !old.unreadFiles.contains(file)
+                earlier[entry] != nil
+                    || !old.unreadFiles.contains(file) && !new.isIncluded(manifest, of: unit, onlyIn: old)
             else {
                 continue
             }
@@ -281,7 +308,7 @@ struct UnitComparison {
                 !unit.isRendered && manifest.identity.isCustom && OtherTools.lacksObjectFields(manifest)
             guard !isForeign, !new.lacksDependency(of: manifest, in: old.id(unit.id)),
                 unit.needsRendering || unit.isNamed || !new.deployedFiles.contains(Path(resolving: file)),
-                !mayBeUnread || !new.unreadFiles.contains(file),
+                !mayBeUnread || !new.unreadFiles.contains(file), !old.isIncluded(manifest, of: unit, onlyIn: new),
                 !settings.excludes(Path(resolving: file), object: manifest.identity)
             else { return nil }
             var object = ObjectChange(kind: .removed, identity: identity(of: manifest, in: unit), file: file)

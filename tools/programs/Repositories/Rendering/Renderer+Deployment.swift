@@ -39,7 +39,15 @@ extension Renderer {
             throw Withheld(reason: "the variables of \(deployment.title) are too large to substitute")
         }
         var unknown: Set<String> = []
-        unit.entries = unit.entries.map { $0.map { deployment.completed($0, unknown: &unknown) } }
+        for case (let index, .success(let manifest)) in unit.entries.enumerated() {
+            var missing = FluxVariables.Missing()
+            unit.entries[index] = .success(deployment.completed(manifest, missing: &missing))
+            unknown.formUnion(missing.unknown)
+            guard !missing.unset.isEmpty else { continue }
+            let finding = UnsetVariables.finding(missing.unset, in: manifest, of: deployment)
+            let verdict = Verdict(origin: manifest.origin, identity: nil, findings: [finding])
+            unit.notes.append(SourceMap(unit, names).located(verdict, of: manifest))
+        }
         unit.unknownVariables = unknown
         guard !unknown.isEmpty else { return }
         var note = Verdict.notRendered(

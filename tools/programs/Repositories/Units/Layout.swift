@@ -22,6 +22,7 @@ struct Layout {
         var charts: [Chart] = []
         var directories: [Path] = []
         var outside: [String] = []
+        var vendoredCount = 0
         func permits(_ name: String) -> Bool {
             let directory = Path(resolving: name)
             guard !others.contains(directory) || names.directories.contains(directory) else { return false }
@@ -35,12 +36,17 @@ struct Layout {
             guard permits(name) else { return false }
             let directory = Path(resolving: name)
             guard !charts.contains(where: { $0.owns(directory) }) else { return true }
+            if directory.name == "vendor", entries.contains("modules.txt"), !names.directories.contains(directory) {
+                vendoredCount += 1
+                return false
+            }
             if entries.contains(Chart.fileName), let chart = Chart(in: directory, permissions) { charts.append(chart) }
             if entries.contains(where: Kustomization.fileNames.contains) { directories.append(directory) }
             return true
         } following: {
             permits($0)
         }
+        for _ in 0..<vendoredCount { reader.skipped.add(.vendored) }
         self.charts = LocalCharts(all: charts, permissions: permissions)
         var files: [(input: InputFile, path: Path)] = []
         for input in found {
