@@ -115,7 +115,7 @@ def version_of_shop(chance, slip):
         return {key: value for key, value in fields.items() if chance.random() < 0.6}
 
     def entries():
-        return some(**{key: chance.choice("xy") for key in "abc"})
+        return some(**{key: chance.choice("pq") for key in "abc"})
 
     def one(kind, version, **rest):
         metadata = {"name": "shop", **some(labels=entries(), annotations=entries())}
@@ -153,6 +153,7 @@ def test_alternating_with_kubectl_gives_the_objects_and_owners_of_kubectl(kubeco
         options = [("--force-conflicts", 0.3), ("--field-manager=pipeline", 0.1), ("--dry-run=server", 0.1)]
         flags = [] if way == "client" else ["--server-side", *(flag for flag, p in options if chance.random() < p)]
         expected = alone.kubectl.run("apply", *flags, "-f", "-", stdin=text).returncode
+        assert step or expected == 0
         if way == "wire":
             as_list = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
             mixed.apply(chance.choice([text, as_list, encoded(text)]), *flags, status=expected)
