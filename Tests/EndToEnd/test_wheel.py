@@ -93,9 +93,10 @@ def test_the_fixtures_and_the_bulk_client(user):
 
 
 def test_the_documented_examples_pass(user):
-    names = ("docs/python.md", "docs/operators.md", "docs/bulk.md", "packaging/python/README.md")
+    names = ("docs/testing.md", "docs/operators.md", "docs/bulk.md", "packaging/python/README.md")
     pages = "".join((ROOT / name).read_text() for name in names)
-    examples = re.findall(r"```python\n(.*?)```", pages, re.DOTALL)
+    # test_dev.py runs test_web.py, which needs a running cluster.
+    examples = re.findall(r"```python\n(?!# test_web\.py)(.*?)```", pages, re.DOTALL)
     assert len(examples) >= 4
     for number, example in enumerate(examples):
         file = user.home / f"example_{number}.py"

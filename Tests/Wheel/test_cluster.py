@@ -141,5 +141,5 @@ def test_the_package_has_the_other_files():
     assert "service Bulk" in martlet.PROTO.read_text()
     for name, flag in (("etcd", "--listen-client-urls"), ("kube-apiserver", "--secure-port")):
         assert flag in subprocess.check_output([martlet.ENVTEST / name, "--help"], text=True)
-    assert (martlet.DOCS / "python.md").is_file()
+    assert (martlet.DOCS / "testing.md").is_file()
     assert (martlet.INCLUDE / "martlet_scheduler.h").is_file()
