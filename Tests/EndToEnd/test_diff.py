@@ -355,7 +355,9 @@ def test_a_claim_that_goes_while_its_base_is_included_is_removed(tmp_path):
         "db/kustomization.yaml": "resources: [all.yaml]",
         "db/all.yaml": f"{service('db')}\n---\n{CLAIM}",
     }
-    change = Change(tmp_path, old, {"app/kustomization.yaml": "resources: [web.yaml, ../db]", "db/all.yaml": service("db")})
+    change = Change(
+        tmp_path, old, {"app/kustomization.yaml": "resources: [web.yaml, ../db]", "db/all.yaml": service("db")}
+    )
     assert change.objects() == ["added Service db:", "removed PersistentVolumeClaim data: !deletion"]
 
 

@@ -286,7 +286,9 @@ def test_a_long_release_name_is_shortened_as_by_flux(tmp_path):
     assert f"added ConfigMap {name[:40]}-{hashlib.sha256(name.encode()).hexdigest()[:12]}:" in change.objects()
 
 
-@pytest.mark.parametrize(("text", "values", "is_rendered"), [("a", {}, True), ("a,b", {}, False), ("a", {"x": "b"}, False)])
+@pytest.mark.parametrize(
+    ("text", "values", "is_rendered"), [("a", {}, True), ("a,b", {}, False), ("a", {"x": "b"}, False)]
+)
 def test_a_target_path_that_flux_treats_differently_is_not_rendered_as_deployed(tmp_path, text, values, is_rendered):
     source = {"kind": "ConfigMap", "name": "values", "valuesKey": "x", "targetPath": "x"}
     files = {

@@ -161,7 +161,9 @@ def test_alternating_with_kubectl_gives_the_objects_and_owners_of_kubectl(kubeco
             assert mixed.kubectl.run("apply", *flags, "-f", "-", stdin=text).returncode == expected
         assert mixed.state() == alone.state(), f"step {step}: {way} {flags}\n{text}"
         if chance.random() < 0.25:
-            edit = chance.choice([("scale", "deploy/shop", "--replicas=5"), ("label", "--overwrite", "boat/shop", "a=z")])
+            edit = chance.choice(
+                [("scale", "deploy/shop", "--replicas=5"), ("label", "--overwrite", "boat/shop", "a=z")]
+            )
             for namespace in (alone, mixed):
                 namespace.kubectl(*edit)
 
@@ -218,7 +220,9 @@ def test_only_namespaced_objects_can_contradict_the_namespace(place):
     def elsewhere(kind, version):
         return json.dumps({"apiVersion": version, "kind": kind, "metadata": {"name": "far", "namespace": "default"}})
 
-    message = place.apply(joined(elsewhere("ConfigMap", "v1"), elsewhere("Boat", "example.com/v1"), settings()), status=1)
+    message = place.apply(
+        joined(elsewhere("ConfigMap", "v1"), elsewhere("Boat", "example.com/v1"), settings()), status=1
+    )
     assert message.count('its namespace "default" does not match') == 2 and "1 of 3 objects applied" in message
     harbor, role = elsewhere("Harbor", "example.com/v1"), elsewhere("ClusterRole", "rbac.authorization.k8s.io/v1")
     place.apply(joined(harbor, role, definition("Harbor", "Cluster")))
@@ -237,7 +241,10 @@ def test_a_saved_object_is_applied_as_it_is(place):
 @needs_renderers
 def test_files_are_found_as_kubectl_finds_them(place, tmp_path):
     names = {"top/a.yaml": "a", "top/old/b.yaml": "b", "c.yaml": "c", "d.yml": "d", "site/e.yaml": "e", "f/f.yaml": "f"}
-    write(tmp_path, {path: settings(name) for path, name in names.items()} | {"f/kustomization.yaml": "resources: [f.yaml]"})
+    write(
+        tmp_path,
+        {path: settings(name) for path, name in names.items()} | {"f/kustomization.yaml": "resources: [f.yaml]"},
+    )
 
     def added(*words, status=0):
         before = set(place.data())
@@ -253,7 +260,13 @@ def test_files_are_found_as_kubectl_finds_them(place, tmp_path):
         assert "HTTP 404" in added("-f", f"{url}/missing.yaml", status=66)[1]
         assert added("-f", f"{url}/moved/e.yaml")[0] == "e"
     assert "use -k f" in added("-f", "f", status=65)[1]
-    for words in (("-k", "f", "-f", "top"), ("-k", "f", "-R"), (), ("-k", "f", "--dry-run=client"), ("-k", "f", "--prune")):
+    for words in (
+        ("-k", "f", "-f", "top"),
+        ("-k", "f", "-R"),
+        (),
+        ("-k", "f", "--dry-run=client"),
+        ("-k", "f", "--prune"),
+    ):
         assert added(*words, status=64)[0] == ""
     assert added("-k", "f")[0] == "f"
 
