@@ -382,3 +382,61 @@ def test_a_variable_hides_no_rejected_update(tmp_path, old, new, finding):
     assert [line.split()[1] for line in change.findings(".", "--previous", "../old")] == [finding] * bool(finding)
     if finding:
         assert ("!rejected" in change.objects()[0]) == (finding[-1] != "?")
+
+
+def test_a_directory_of_transformers_is_rendered_or_named(tmp_path):
+    transformer = manifest("ImageTagTransformer", "tag", "imageTag: {name: web, newTag: v1}", "builtin")
+    old = {
+        "live/kustomization.yaml": "resources: [web.yaml]\ntransformers: [../images]",
+        "live/web.yaml": deployment(),
+        "images/kustomization.yaml": "resources: [tag.yaml]",
+        "images/tag.yaml": transformer,
+    }
+    edit = {"images/tag.yaml": transformer.replace("v1", "v2")}
+    for words in ((), ("live",)):
+        assert Change(tmp_path / str(len(words)), old, edit).objects(*words) == [
+            "changed Deployment web: spec.template.spec.containers[name=web].image !restart"
+        ]
+    change = Change(
+        tmp_path / "edited", old | {"images/kustomization.yaml": "resources: [tag.yaml]\nnamePrefix: a"}, edit
+    )
+    assert change.objects("live") == [] and change.uncompared() == ["live/kustomization.yaml"]
+
+
+def test_an_included_kustomization_is_shown_if_the_others_override_its_change(tmp_path):
+    live = "resources: [web.yaml]\nreplicas: [{name: web, count: %d}]\ncommonAnnotations: {note: %s}"
+    old = {
+        "live/kustomization.yaml": live % (3, "a"),
+        "live/web.yaml": deployment(),
+        "staging/kustomization.yaml": "resources: [../live]\nnamePrefix: s-\nreplicas: [{name: web, count: 1}]",
+    }
+
+    def units(name, count, note):
+        change = Change(tmp_path / name, old, {"live/kustomization.yaml": live % (count, note)})
+        change.objects()
+        return [unit["unit"].split()[0] for unit in change.report["units"]], change
+
+    assert units("shown", 3, "b")[0] == ["./staging"]
+    assert units("partly", 0, "b")[0] == ["./staging", "./live"]
+    titles, change = units("overridden", -1, "a")
+    assert titles == ["./live"]
+    assert change.findings("live", "staging") == ["live/kustomization.yaml:2 invalid-value"]
+
+
+def test_a_repeated_key_is_no_rejection(tmp_path):
+    old = {"web.yaml": deployment(spec="paused: false\n  paused: false")}
+    change = Change(tmp_path, old, {"web.yaml": old["web.yaml"].replace("web:1", "web:2")})
+    assert change.objects() == ["changed Deployment web: spec.template.spec.containers[name=web].image !restart"]
+    assert change.findings(".") == ["web.yaml:11 duplicate-field?"]
+
+
+def test_an_object_that_moves_to_a_subdirectory_keeps_its_earlier_version(tmp_path):
+    old = {
+        "a/data.yaml": CLAIM,
+        "a/web.yaml": deployment(),
+        "a/service.yaml": service(),
+        "a/web/db.yaml": service("db"),
+    }
+    moves = {"a/data.yaml": None, "a/disks/data.yaml": CLAIM, "a/web.yaml": None, "a/web/web.yaml": deployment(app="b")}
+    [line] = Change(tmp_path, old, moves).objects()
+    assert line.startswith("changed Deployment web: ") and line.endswith("!rejected")

@@ -21,10 +21,12 @@ struct Diagnosis {
     var duplicates: [Finding] {
         guard let severity = settings.fieldValidation.severity else { return [] }
         return manifest.duplicates.map { path, line in
-            Finding(
-                rule: .duplicateField, severity: severity, line: line, field: path,
+            // kubectl and Helm send only the last value, so the server rejects nothing. But a whole object is lost.
+            let losesObject = path == "apiVersion" || path == "kind"
+            return Finding(
+                rule: .duplicateField, severity: losesObject ? severity : .warning, line: line, field: path,
                 message: DecodingIssue.duplicateField(path).text,
-                suggestion: path == "apiVersion" || path == "kind" ? "separate objects with a line ---" : nil)
+                suggestion: losesObject ? "separate objects with a line ---" : nil)
         }
     }
 

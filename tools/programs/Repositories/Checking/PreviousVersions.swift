@@ -51,6 +51,8 @@ struct PreviousVersions {
     private let keptDirectories: Set<Path>
     /// The objects of units that no longer exist, for units that have moved.
     private var unmatched: Objects = [:]
+    /// The objects that have left a plain directory.
+    private var departed: Objects = [:]
     /// The objects of named files, which have no place.
     private var named: Objects = [:]
 
@@ -61,6 +63,7 @@ struct PreviousVersions {
         keptDirectories = Set(Self.directories(of: current)).intersection(
             Self.directories(of: previous).map { trees.current($0) })
         let existing = Set(current.units.filter { !$0.isNamed && (!$0.entries.isEmpty || $0.needsRendering) }.map(\.id))
+        let plain = Dictionary(grouping: current.units.filter { !$0.needsRendering }, by: \.id)
         for (index, unit) in previous.units.enumerated() {
             let id: Unit.ID = trees.current(unit.id)
             indices[id] = index
@@ -71,6 +74,10 @@ struct PreviousVersions {
             }
             if let whole = unit.deploymentID {
                 byDeployment[trees.current(whole), default: [:]].merge(objects, uniquingKeysWith: +)
+            }
+            if !unit.isNamed, !unit.needsRendering {
+                let staying = Set(plain[id]?.flatMap { now in now.manifests.map { key(of: $0, in: now) } } ?? [])
+                departed.merge(objects.filter { !staying.contains($0.key) }, uniquingKeysWith: +)
             }
             if unit.isNamed {
                 named = objects
@@ -110,7 +117,7 @@ struct PreviousVersions {
             let key: ObjectKey = key(of: manifest, in: unit)
             let moved: [Object]? = unmatched[key]?.filter { mayBecome(repository.units[$0.position.unit], unit) }
             let same: [Object]? = own?[key] ?? whole[key]
-            let candidates: [Object] = same ?? (own == nil ? moved : nil) ?? named[key] ?? []
+            let candidates: [Object] = same ?? (own == nil ? moved : nil) ?? named[key] ?? relocated(key, to: unit)
             func likeness(_ other: Object) -> (Int, Int) {
                 let names = zip(other.manifest.origin.file.utf8.reversed(), manifest.origin.file.utf8.reversed())
                 return (names.prefix { $0 == $1 }.count, other.manifest.bytes == manifest.bytes ? 1 : 0)
@@ -122,6 +129,15 @@ struct PreviousVersions {
             found[index] = best
         }
         return found
+    }
+
+    /// Returns the objects that have moved up or down to a plain directory. A sibling directory can be another cluster.
+    private func relocated(_ key: ObjectKey, to unit: Unit) -> [Object] {
+        guard !unit.needsRendering else { return [] }
+        return departed[key, default: []].filter { object in
+            let source = trees.current(repository.units[object.position.unit].directory)
+            return source.contains(unit.directory) || unit.directory.contains(source)
+        }
     }
 
     /// Returns the versions that applying the unit updates. Only the first copy of an object has one.

@@ -67,12 +67,24 @@ package struct RepositoryDiff {
 
     private func run() async throws -> DiffReport {
         let sources: [SchemaSource] = try await RepositoryCheck.schemaSources(options)
-        let catalogs: [String] = sources.compactMap(\.catalogDirectory)
         let changed: [Path] = trees.changedPaths()
+        let (report, current, mask) = try await compare(changed, sources)
+        RepositoryCheck.warnIfUnconfined(current, options)
+        let included = IncludedKustomizations.affected(by: changed, in: current, trees).map { current.names[$0] }
+        guard !included.isEmpty else { return mask.masked(report) }
+        // What cannot be built alone is not deployed alone, so its omissions do not count.
+        let (alone, _, ownMask) = try await RepositoryDiff(included, trees, options).compare(changed, sources)
+        let further = DiffReport(units: IncludedKustomizations.units(of: alone, missingFrom: report), omissions: [])
+        return mask.masked(DiffReport(units: report.units + ownMask.masked(further).units, omissions: report.omissions))
+    }
+
+    private func compare(_ changed: [Path], _ sources: [SchemaSource]) async throws -> (
+        DiffReport, Repository, SecretMask
+    ) {
+        let catalogs: [String] = sources.compactMap(\.catalogDirectory)
         // Within a part of a repository, a unit can depend on a changed file outside of both trees.
         let isWhole: Bool = options.permissions.roots.contains(trees.current)
         let (current, previous, values) = try await versions(isWhole ? changed : nil, without: catalogs)
-        RepositoryCheck.warnIfUnconfined(current, options)
         let report: DiffReport = try await RepositoryCheck.using(current, previous, sources, options) { check in
             var comparison = UnitComparison(current, previous, values, options.settings)
             return try await comparison.report(&check)
@@ -81,7 +93,7 @@ package struct RepositoryDiff {
             .omissions(among: changed, named: named, besides: report)
         let secrets: [[UInt8]] = try await KnownSecrets.values(in: current, printing: report.valuesText)
         let mask = SecretMask(secrets + KnownSecrets.values(in: previous.repository))
-        return mask.masked(DiffReport(units: report.units, omissions: report.omissions + files))
+        return (DiffReport(units: report.units, omissions: report.omissions + files), current, mask)
     }
 
     /// Renders the units that depend on the changed paths.

@@ -39,7 +39,7 @@ struct IncludeGraph {
         kustomizations = layout.kustomizations
         for kustomization in kustomizations.values {
             let bases: [Path] = kustomization.children.map { layout.kustomizations[$0]?.file ?? $0 }
-            let inputs: [Path] = (kustomization.inputs + kustomization.pluginFiles).map(\.resolved)
+            let inputs: [Path] = (kustomization.inputs + kustomization.omittedInputs).map(\.resolved)
             add(.input, from: kustomization.file, to: bases + inputs)
         }
         for chart in layout.charts.all {

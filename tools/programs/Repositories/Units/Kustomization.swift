@@ -31,8 +31,8 @@ struct Kustomization: Sendable {
     private(set) var children: [Path] = []
     /// All other files and directories that kustomize reads.
     private(set) var inputs: [Path] = []
-    /// What the plugins that do not run would read.
-    private(set) var pluginFiles: [Path] = []
+    /// What the omitted parts would read, such as the plugins that do not run.
+    private(set) var omittedInputs: [Path] = []
     /// The resources that a controller would not find, because their paths leave the repository.
     private(set) var outsideResources: [(line: Int, text: String)] = []
     /// Whether only Flux creates the file.
@@ -167,13 +167,14 @@ struct Kustomization: Sendable {
             return nil
         }
         if let omission = zip(texts, paths).lazy.compactMap({ [self] in unreadable($0, at: $1, line: line) }).first {
+            omittedInputs += paths.filter(permissions.permitsReading)
             omissions.append(omission)
             return nil
         }
         if let plugin = needs.plugin, !permissions.plugins {
             // The files of a plugin that does not run, such as encrypted Secrets, are checked as they are.
             inputs += paths.prefix(1).filter(\.isFile)
-            pluginFiles += paths.dropFirst()
+            omittedInputs += paths.prefix(1).filter(\.isDirectory) + paths.dropFirst()
             omissions.append(Omission(line: line, part: plugin, remedy: "--allow-plugins runs it"))
             return nil
         }
@@ -214,16 +215,32 @@ struct Kustomization: Sendable {
         guard Self.pluginFields.contains(field), isInline || path.exists && permissions.permitsReading(path) else {
             return needs
         }
-        let maps: [ValueMap] =
-            (try? isInline ? ConfigurationFile(whole: Array(text.utf8)) : ConfigurationFile(at: path))?.maps ?? []
-        // What the plugins of a directory read is only known once it is rendered.
-        if path.isDirectory { needs.plugin = "the plugins in \(text)" }
-        for map in maps {
+        var seen: Set<Path> = []
+        let maps: [ValueMap]? =
+            isInline ? (try? ConfigurationFile(whole: Array(text.utf8)))?.maps : configurations(at: path, &seen)
+        if maps == nil, path.isDirectory { needs.plugin = "the plugins in \(text)" }
+        for map in maps ?? [] {
             needs.paths += map.entries.flatMap { Self.references(in: $0.value, key: $0.key) }
             if map.text("apiVersion") != "builtin" { needs.plugin = "the plugin \(map.text("kind"))" }
             if map["repo"] != nil { needs.download = "the chart from \(map.text("repo"))" }
         }
         return needs
+    }
+
+    /// Returns the plugins of a file, or of a directory whose kustomization only lists them. Nil if they are not known.
+    private func configurations(at path: Path, _ seen: inout Set<Path>) -> [ValueMap]? {
+        let file = path.isDirectory ? Self.fileNames.map(path.appending).first(where: \.isFile) : path
+        guard let file, permissions.permitsReading(file), seen.insert(file.resolved).inserted,
+            let maps = try? ConfigurationFile(at: file).maps
+        else { return nil }
+        guard path.isDirectory else { return maps }
+        guard let list = maps.first, list.keys(otherThan: "apiVersion kind metadata resources bases").isEmpty else {
+            return nil
+        }
+        let parts = (list.texts("resources") + list.texts("bases")).map {
+            configurations(at: path.appending($0), &seen)
+        }
+        return parts.contains(nil) ? nil : parts.flatMap { $0 ?? [] }
     }
 
     /// Says why a path is withheld.

@@ -97,9 +97,10 @@ struct Layout {
     private mutating func addKustomizations(_ candidates: [Kustomization], _ names: PathNames) {
         let included = Set(candidates.flatMap(\.children))
         var covered: Set<Path> = []
-        // Only those in a cycle are left after the top ones.
+        var named = Set(names.directories).subtracting(candidates.filter(\.isComponent).map(\.directory))
+        // Only the named ones and those in a cycle are left after the top ones.
         for top in candidates.filter({ !included.contains($0.directory) }) + candidates
-        where !covered.contains(top.directory) {
+        where named.remove(top.directory) != nil || !covered.contains(top.directory) {
             let all: [Kustomization] = top.closure { kustomizations[$0] }
             covered.formUnion(all.map(\.directory))
             let files: [InputFile] = all.flatMap(\.resources).map { InputFile(names[$0]) }

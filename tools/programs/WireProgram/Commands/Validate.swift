@@ -55,7 +55,10 @@ struct Validate: AsyncParsableCommand {
     var format: Report.Format?
     @Flag(help: "The same as --output json.")
     var json = false
-    @Option(name: .customLong("validate"), help: FieldValidation.help)
+    @Option(
+        name: .customLong("validate"),
+        help: ArgumentHelp(
+            "Whether unknown fields are errors, warnings or ignored. A repeated key is a warning.", valueName: "mode"))
     var fieldValidation = FieldValidation.strict
     @Flag(help: "Report warnings as errors.")
     var warningsAsErrors = false
