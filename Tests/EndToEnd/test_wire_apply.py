@@ -171,7 +171,7 @@ def test_alternating_with_kubectl_gives_the_objects_and_owners_of_kubectl(kubeco
 def test_it_takes_over_what_submit_has_applied(place):
     place.apply(settings(a="1", b="1", c="1"), "--apply", command="submit")
     assert "--force-conflicts" in place.apply(settings(a="2"), "--field-manager", "other", status=1)
-    assert place.apply(settings(a="2", b="1"), "--dry-run") == "1 of 1 objects applied (dry run)\n"
+    assert "not checked: the apply will also remove" in place.apply(settings(a="2", b="1"), "--dry-run")
     place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"d": "1"}}')
     assert 'conflict with "kubectl-patch"' in place.apply(settings(a="2", d="2"), status=1)
     assert place.data() == {"settings": {"a": "1", "b": "1", "c": "1", "d": "1"}}
@@ -179,6 +179,25 @@ def test_it_takes_over_what_submit_has_applied(place):
     assert place.data() == {"settings": {"a": "2", "b": "1", "d": "1"}}
     place.kubectl("apply", "--server-side", "-f", "-", stdin=settings(a="3"))
     assert place.data() == {"settings": {"a": "3", "d": "1"}}
+
+
+@pytest.mark.parametrize("words", [("submit",), ("apply", "--field-manager", "export", "--force-conflicts")])
+def test_what_an_export_has_loaded_is_not_removed(kubeconfig, words):
+    place = Namespace(kubeconfig, f"loaded-by-{words[0]}")
+    place.kubectl("apply", "-f", "-", stdin=settings(a="1"))
+    place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"generated": "1"}}')
+    export = place.run("configmaps", command="export").stdout
+    place.kubectl("delete", "configmap", "settings")
+    place.apply(export, *words[1:], command=words[0])
+    place.apply(settings(a="1"))
+    assert place.data() == {"settings": {"a": "1", "generated": "1"}}
+
+
+def test_an_object_in_two_files_gets_a_warning(place, tmp_path):
+    (tmp_path / "a.yaml").write_text(settings(a="new"))
+    (tmp_path / "b.pb").write_bytes(encoded(settings(a="old")))
+    done = place.run("-f", ".", cwd=tmp_path)
+    assert b'b.pb: object 1: ConfigMap: warning: replaces "settings" of ./a.yaml, line 1' in done.stderr
 
 
 def test_a_slip_is_rejected_with_its_line_also_after_a_conversion(place):
@@ -203,7 +222,9 @@ def test_a_conflict_names_its_manager_its_line_and_the_remedy(place):
         'standard input, line 9: Deployment: "web" has a conflict with "kubectl-set" using apps/v1: '
         '.spec.template.spec.containers[name="web"].image (remove the fields from the file, or use --force-conflicts)'
     )
-    place.apply(deployment(), "--force-conflicts")
+    place.apply(deployment(), "--server-side=true", "--force-conflicts=false", status=1)
+    place.apply(deployment(), "--server-side=false", status=64)
+    place.apply(deployment(), "--server-side", "--force-conflicts=true", f"-n{place.name}")
 
 
 def test_the_last_value_of_a_repeated_key_counts(place):

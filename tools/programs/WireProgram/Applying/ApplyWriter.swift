@@ -11,6 +11,10 @@ struct ApplyWriter {
     /// A takeover fails if a controller has written the object since the apply.
     private static let roundsMax: Int = 10
 
+    private static let uncheckedTakeover: String =
+        "not checked: the apply will also remove the fields that client-side apply or `submit --apply` has written, "
+        + "if the file lacks them"
+
     private var takeover: FieldTakeover { FieldTakeover(manager: settings.fieldManager) }
 
     /// As ``Cluster/write(_:_:receive:)``.
@@ -34,7 +38,10 @@ struct ApplyWriter {
                     guard let write = byID[outcome.id] else { continue }
                     if takeover.mayForce(after: outcome) {
                         applies.append(write.with(.apply(force: true)))
-                    } else if !settings.isDryRun, !takenOver.contains(write.id), let patch = patch(after: &outcome) {
+                    } else if settings.isDryRun {
+                        if patch(after: &outcome) != nil { outcome.warnings.append(Self.uncheckedTakeover) }
+                        receive([finish(outcome)])
+                    } else if !takenOver.contains(write.id), let patch = patch(after: &outcome) {
                         earlierWarnings[write.id, default: []] += outcome.warnings
                         patches.append(write.with(.patch(patch)))
                     } else {

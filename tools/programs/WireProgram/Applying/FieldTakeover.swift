@@ -17,6 +17,8 @@ struct FieldTakeover {
     func patch(of metadata: ValueMap, at now: Timestamp) throws(JSONError) -> [UInt8]? {
         let before = metadata.maps("managedFields")
         let clientSide = Set(before.filter { !$0.isApply && Self.ownsAnnotation($0) }.map { $0.text("manager") })
+            // `submit` has only copied the annotation, along with fields that no manifest has.
+            .subtracting([Cluster.userAgent])
         func isFormer(_ entry: ValueMap) -> Bool {
             let isOfSubmit = takesFromSubmit && entry.isApply && entry.text("manager") == Cluster.userAgent
             let isClientSide = !entry.isApply && clientSide.contains(entry.text("manager"))

@@ -23,13 +23,15 @@ struct Apply: AsyncParsableCommand {
     @OptionGroup var input: ApplyInput
     @OptionGroup var cluster: KubeconfigOptions
     @Option(
-        name: .shortAndLong,
+        name: [.customShort("n", allowingJoined: true), .long],
         help: "Namespace of the objects. An object that names another one is rejected. (default: the context's)")
     var namespace: String?
     @Option(help: ArgumentHelp("Name of the manager that owns the applied fields.", valueName: "name"))
     var fieldManager: String = FieldTakeover.kubectl
-    @Flag(help: "Also change the fields of other managers, such as autoscaled replicas.")
-    var forceConflicts: Bool = false
+    @Option(
+        defaultAsFlag: true, parsing: .next,
+        help: ArgumentHelp("Also change the fields of other managers, such as autoscaled replicas.", valueName: "bool"))
+    var forceConflicts: Bool? = nil
     @Option(
         name: .customLong("validate"), defaultAsFlag: FieldValidation.strict, parsing: .next,
         help: ArgumentHelp(
@@ -42,8 +44,10 @@ struct Apply: AsyncParsableCommand {
     var dryRun: DryRun? = nil
     @Flag(help: "Apply all objects, or none if one is rejected. Needs Martlet's bulk service.")
     var atomic: Bool = false
-    @Flag(help: "Accepted for kubectl's command lines. Every apply is server-side.")
-    var serverSide: Bool = false
+    @Option(
+        defaultAsFlag: true, parsing: .next,
+        help: ArgumentHelp("Accepted for kubectl's command lines. Every apply is server-side.", valueName: "bool"))
+    var serverSide: Bool? = nil
 
     func run() async throws {
         try await reporting {
@@ -51,19 +55,28 @@ struct Apply: AsyncParsableCommand {
                 throw CommandError(
                     .usage, "a server-side apply has no --dry-run=client: use --dry-run=server, or `validate` offline")
             }
+            guard serverSide != false else {
+                throw CommandError(.usage, "every apply is server-side: leave out --server-side=false")
+            }
             let manifests = try await input.manifests()
             let kubeconfig = try await cluster.loaded()
             let named = namespace == "" ? nil : namespace
             let settings = WriteSettings(
                 namespace: named ?? kubeconfig.namespace ?? "default",
                 applies: true, isAtomic: atomic, isDryRun: dryRun == .server,
-                fieldValidation: fieldValidation ?? .strict, forcesConflicts: forceConflicts,
+                fieldValidation: fieldValidation ?? .strict, forcesConflicts: forceConflicts == true,
                 fieldManager: fieldManager, returnsMetadata: true)
             try await Cluster.connect(to: kubeconfig) { cluster in
                 let scopes = try await Scopes(of: manifests, in: cluster)
                 let placed = manifests.map { scopes.placed($0, in: settings.namespace) }
                 var submission = Submission(placed, settings)
+                var origins: [ObjectIdentity: Manifest.Origin] = [:]
                 for (index, manifest) in placed.enumerated() {
+                    if let earlier = origins.updateValue(manifest.origin, forKey: manifest.identity),
+                        earlier.file != manifest.origin.file
+                    {
+                        submission.warn(["replaces \"\(manifest.identity.name)\" of \(earlier.place)"], about: index)
+                    }
                     submission.warn(manifest.duplicateIssues, about: index)
                     guard let named, !["", named].contains(manifest.identity.namespace) else { continue }
                     submission.reject(index, manifest.namespaceMismatch(named))

@@ -263,7 +263,9 @@ struct Submission {
         case .unchanged: return .present
         case .customized:
             warn(
-                ["the cluster keeps its own \"\(manifest.identity.name)\": use --apply to change it"], about: outcome.id
+                [
+                    "the cluster keeps its own \"\(manifest.identity.name)\": use `apply --field-manager export --force-conflicts` to change it"
+                ], about: outcome.id
             )
             return .present
         }
