@@ -6,6 +6,11 @@ mirror=${MARTLET_KUBERNETES_MIRROR:-https://dl.k8s.io}
 check_seconds=600
 
 describe_installation() {
+    cat <<END
+This command is a preview, for a machine or virtual machine that does nothing else.
+Like kubeadm and k3s, it changes packet forwarding and the firewall.
+
+END
     if [ -n "$server" ]; then echo "martlet setup makes this machine the node $node of the cluster at $server. It will:"
     else echo "martlet setup makes this machine a cluster with the node $node. It will:"
     fi
@@ -15,8 +20,7 @@ describe_installation() {
   put kubelet, kubeadm and kubectl from ${from:-$mirror} into $binaries, and link kubectl if there is none
   run kubelet.service, and martlet-containerd.service, which is separate from any other containerd
   add $endpoint to /etc/hosts, turn on IP forwarding, and keep iptables rules and routes with martlet-network.timer
-  route between its present networks only if it does so now, and to later interfaces unless your FORWARD chain drops that
-  admit clients to Services even if your INPUT or FORWARD rules ban them
+  open the ports of Services to all clients, even if the firewall denies them
   write to $settings, $state, $volumes, /etc/kubernetes, /var/lib/kubelet, /etc/cni/net.d and /opt/cni/bin
 END
     [ -n "$server" ] || cat <<END
