@@ -62,6 +62,17 @@ install_packages() {
     [ ${#problems[@]} = 0 ] || fail "$(printf '%s\n' "${problems[@]}")"
 }
 
+# apt removes an automatically installed package once no other package depends on it.
+keep_packages() {
+    local package automatic
+    automatic=$(apt-mark showauto)
+    for package in containerd containerd.io runc containernetworking-plugins iptables iproute2 apparmor ca-certificates; do
+        grep -qxF "$package" <<<"$automatic" || continue
+        remember "$changes/packages/$package" ''
+        quietly apt-mark manual "$package"
+    done
+}
+
 fetch() { curl --fail --silent --show-error --location --connect-timeout 30 --speed-time 60 "$@"; }
 
 # Prints the version to download. An installed kubelet keeps its minor version, and stays if the mirror has no newer patch.
@@ -385,6 +396,7 @@ install_further_node() {
     [ -z "$join" ] || source_address "$server" | put "$changes/follows-route"
     put "$changes/pods" <<<"$pods"
     install_packages
+    keep_packages
     install_binaries
     start_containerd
     prepare_kubelet

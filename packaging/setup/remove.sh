@@ -152,7 +152,7 @@ release_packages() {
     done
     [ ${#names[@]} != 0 ] || return 0
     quietly apt-mark auto "${names[@]}"
-    echo "martlet setup has installed these packages, and apt-get autoremove removes those that nothing else needs: ${names[*]}"
+    echo "The node no longer needs these packages, and apt-get autoremove removes those that nothing else needs: ${names[*]}"
 }
 
 delete_cluster_data() {

@@ -183,6 +183,7 @@ install_cluster() {
     remember "$changes/was-active" "$(systemctl is-active martlet || true)"
     put "$kept/cluster-cidr" <<<"$pods"
     install_packages
+    keep_packages
     install_binaries
     start_server
     quietly kubectl apply -f "$share/nodes.yaml"
