@@ -21,7 +21,7 @@ disk_reserve() {
 }
 
 check_system() {
-    local controller type path resolvers=/etc/resolv.conf setting=/etc/resolv.conf flags='boot with'
+    local controller type path resolvers setting=/etc/resolv.conf flags='boot with'
     [ ! -e /boot/firmware/cmdline.txt ] || flags='reboot after you have appended to /boot/firmware/cmdline.txt:'
     for controller in cpu cpuset memory pids; do
         if has_cgroup_v2; then grep -qw "$controller" /sys/fs/cgroup/cgroup.controllers
@@ -39,7 +39,8 @@ check_system() {
     command -v ip >/dev/null || problem "the command ip is missing: install the package iproute2"
     awk '$8 == "00000000" { found = 1 } END { exit !found }' /proc/net/route \
         || problem "there is no default IPv4 route, which Services need: add one, even if it leads nowhere"
-    ! systemctl is-active --quiet systemd-resolved || resolvers=/run/systemd/resolve/resolv.conf setting='DNS= of resolved.conf'
+    resolvers=$(resolv_conf)
+    [ "$resolvers" = /etc/resolv.conf ] || setting='DNS= of resolved.conf'
     awk '$1 == "nameserver" { if ($2 ~ /^(127\.|::1$)/) own = 1; else other = 1 } END { exit own || !other }' "$resolvers" \
         || problem "CoreDNS needs name servers that are not on loopback: list only such servers in $setting"
     for path in /var/lib/kubelet "$volumes" "$state" "$data"; do

@@ -23,6 +23,8 @@ changes=$state/changes
 server_record=$changes/server
 # The kubelet's --node-ip, unless it chooses the address.
 address_file=$changes/kubelet.env
+# Sorts first, so that the user's own resolvConf overrides it.
+resolver_file=$settings/kubelet.conf.d/00-resolver.conf
 check_manifest=/etc/kubernetes/manifests/martlet-setup-check.yaml
 units=/etc/systemd/system
 service_flags=$units/martlet.service.d/setup.conf
@@ -62,6 +64,11 @@ kubeadm() { PATH=$binaries:$PATH "$binaries/kubeadm" "$@"; }
 
 has_unit() { systemctl cat "$1" >/dev/null 2>&1; }
 is_in_container() { systemd-detect-virt --container --quiet; }
+
+# Prints the file with the machine's name servers. Pods cannot reach systemd-resolved, which listens on loopback.
+resolv_conf() {
+    if systemctl is-active --quiet systemd-resolved; then echo /run/systemd/resolve/resolv.conf; else echo /etc/resolv.conf; fi
+}
 
 service_step() { "$martlet" setup-step "$1" --config "$config" --data-dir "$data" --state "$state"; } # step
 
