@@ -25,6 +25,7 @@ server_record=$changes/server
 address_file=$changes/kubelet.env
 # Sorts first, so that the user's own resolvConf overrides it.
 resolver_file=$settings/kubelet.conf.d/00-resolver.conf
+proxy_file=$settings/proxy.env
 check_manifest=/etc/kubernetes/manifests/martlet-setup-check.yaml
 units=/etc/systemd/system
 service_flags=$units/martlet.service.d/setup.conf
@@ -48,7 +49,8 @@ put() { # path [mode]
     local new
     new=$(dirname "$1")/.martlet-new
     mkdir -p "$(dirname "$1")"
-    cat >"$new"
+    # The content may be secret.
+    (umask 077 && rm -f "$new" && cat >"$new")
     chmod "${2:-644}" "$new"
     sync "$new"
     mv -fT "$new" "$1"
@@ -59,8 +61,11 @@ remember() { [ -e "$1" ] || put "$1" <<<"$2"; } # file value
 recall() { [ ! -e "$1" ] || cat "$1"; }         # file
 
 kubectl() { "$binaries/kubectl" --kubeconfig "$kubeconfig" --cache-dir "${work:?}/cache" "$@"; }
-# kubeadm looks for the kubelet on the PATH.
-kubeadm() { PATH=$binaries:$PATH "$binaries/kubeadm" "$@"; }
+# kubeadm looks for the kubelet on the PATH. It would copy a proxy's URL, with its password, into kube-proxy's DaemonSet.
+kubeadm() (
+    unset {HTTP,HTTPS,ALL}_PROXY {http,https,all}_proxy
+    PATH=$binaries:$PATH "$binaries/kubeadm" "$@"
+)
 
 has_unit() { systemctl cat "$1" >/dev/null 2>&1; }
 is_in_container() { systemd-detect-virt --container --quiet; }

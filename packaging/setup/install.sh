@@ -16,6 +16,7 @@ END
     fi
     echo "  give the node ${address:+the address }${address:-the address of its host name or default route} (--node-ip sets another one)"
     [ ${#packages[@]} = 0 ] || echo "  install the packages ${packages[*]}"
+    ! has_proxy || echo "  give containerd the proxy settings of this environment, in $proxy_file"
     cat <<END
   put kubelet, kubeadm and kubectl from ${from:-$mirror} into $binaries, and link kubectl if there is none
   run kubelet.service, and martlet-containerd.service, which is separate from any other containerd
@@ -164,6 +165,24 @@ has_edited_containerd() {
         != "$(containerd_settings registry.k8s.io/pause: | grep -vE "$varying")" ]]
 }
 
+has_proxy() { [ -n "${HTTPS_PROXY:-}${https_proxy:-}${HTTP_PROXY:-}${http_proxy:-}" ]; }
+
+# Prints a line of systemd's EnvironmentFile.
+assignment() { # name value
+    local value=${2//\\/\\\\}
+    printf '%s="%s"\n' "$1" "${value//\"/\\\"}"
+}
+
+# Only root can read the file, because a proxy's URL may have a password.
+save_proxy() {
+    {
+        echo "# martlet setup replaces this file when it runs with HTTPS_PROXY or HTTP_PROXY."
+        assignment HTTPS_PROXY "${HTTPS_PROXY:-${https_proxy:-}}"
+        assignment HTTP_PROXY "${HTTP_PROXY:-${http_proxy:-}}"
+        assignment NO_PROXY "${NO_PROXY%,},.svc,.cluster.local,$pods${services:+,$services}"
+    } | put "$proxy_file" 600
+}
+
 start_containerd() {
     local archive pause
     say "starting containerd"
@@ -171,6 +190,8 @@ start_containerd() {
     if has_edited_containerd; then say "keeping your $settings/containerd.toml: this version's sandbox_image is $pause"
     else containerd_settings "$pause" | put "$settings/containerd.toml"
     fi
+    # A run without a proxy keeps the file, because sudo drops these variables.
+    ! has_proxy || save_proxy
     put "$units/martlet-containerd.service" <<END
 [Unit]
 Description=containerd for the node of martlet setup
@@ -178,6 +199,7 @@ After=network.target local-fs.target
 
 [Service]
 Type=notify
+EnvironmentFile=-$proxy_file
 ExecStartPre=-modprobe --quiet overlay
 ExecStart=$(command -v containerd) --config $settings/containerd.toml
 Restart=always
@@ -388,6 +410,14 @@ check_further_node() {
     fi
 }
 
+# A further node can read the Service CIDR only after it has joined.
+exempt_services_from_proxy() {
+    services=$(kubectl -n kube-system get configmap kubeadm-config -o jsonpath='{.data.ClusterConfiguration}' \
+        | awk '$1 == "serviceSubnet:" { gsub(/"/, ""); print $2 }')
+    save_proxy
+    start_service martlet-containerd
+}
+
 install_further_node() {
     kubeconfig=$kubelet_kubeconfig
     record_start
@@ -402,6 +432,7 @@ install_further_node() {
     prepare_kubelet
     if has_joined; then start_service kubelet; else join_cluster "$join_endpoint" "$token" "${hashes[@]}"; fi
     put "$changes/joined" <<<"$server"
+    ! has_proxy || exempt_services_from_proxy
     start_pod_network
     check_further_node
 }

@@ -120,7 +120,7 @@ remove_files() {
     rm -f "$cni_file" "$units"/{kubelet,martlet-containerd,martlet-network}.service "$units/martlet-network.timer" \
         /var/lib/cni/results/martlet-*
     has_edited_containerd || rm -f "$settings/containerd.toml"
-    rm -f "$settings/kubelet.conf.d/10-setup.conf" "$resolver_file"
+    rm -f "$settings/kubelet.conf.d/10-setup.conf" "$resolver_file" "$proxy_file"
     rm -f "$check_manifest" "$cni_file.new" "$binaries"/{kubelet,kubeadm,kubectl} \
         /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt,manifests/.kubelet-keep} \
         "${shared_directories[@]/%//.martlet-new}" {"$units","${service_flags%/*}","${config%/*}"}/.martlet-new
