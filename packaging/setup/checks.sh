@@ -91,8 +91,8 @@ read_plan() { # command...
 }
 
 discover_cluster() {
-    MARTLET_SETUP_TOKEN=$token "$martlet" setup-step discover --server "$join" "${hashes[@]/#/--hash=}" --node "$node" \
-        --own-ca /etc/kubernetes/pki/ca.crt
+    MARTLET_SETUP_TOKEN=$token without_proxy "$martlet" setup-step discover --server "$join" "${hashes[@]/#/--hash=}" \
+        --node "$node" --own-ca /etc/kubernetes/pki/ca.crt
 }
 
 # A node keeps its name while its volumes or its own cluster refer to it.

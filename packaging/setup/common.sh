@@ -60,12 +60,15 @@ put() { # path [mode]
 remember() { [ -e "$1" ] || put "$1" <<<"$2"; } # file value
 recall() { [ ! -e "$1" ] || cat "$1"; }         # file
 
-kubectl() { "$binaries/kubectl" --kubeconfig "$kubeconfig" --cache-dir "${work:?}/cache" "$@"; }
-# kubeadm looks for the kubelet on the PATH. It would copy a proxy's URL, with its password, into kube-proxy's DaemonSet.
-kubeadm() (
+# A node reaches its cluster directly.
+without_proxy() ( # command...
     unset {HTTP,HTTPS,ALL}_PROXY {http,https,all}_proxy
-    PATH=$binaries:$PATH "$binaries/kubeadm" "$@"
+    "$@"
 )
+
+kubectl() { without_proxy "$binaries/kubectl" --kubeconfig "$kubeconfig" --cache-dir "${work:?}/cache" "$@"; }
+# kubeadm looks for the kubelet on the PATH. It would copy a proxy's URL, with its password, into kube-proxy's DaemonSet.
+kubeadm() { PATH=$binaries:$PATH without_proxy "$binaries/kubeadm" "$@"; }
 
 has_unit() { systemctl cat "$1" >/dev/null 2>&1; }
 is_in_container() { systemd-detect-virt --container --quiet; }

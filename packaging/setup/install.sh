@@ -320,7 +320,7 @@ await() { # seconds reporter command...
     done
 }
 
-has_pod_network() { /bin/bash "$share/prepare-node" "$pods" && grep -qE "^$node \S+ [0-9]" "$changes/nodes"; }
+has_pod_network() { without_proxy /bin/bash "$share/prepare-node" "$pods" && grep -qE "^$node \S+ [0-9]" "$changes/nodes"; }
 network_obstacle() { echo "the node has no pod CIDR"; }
 
 start_pod_network() {
