@@ -27,6 +27,7 @@ DOWNLOADS = [
     "busybox-static",
     "curl",
     "ca-certificates",
+    "systemd-resolved",
 ]
 
 

@@ -230,14 +230,32 @@ def test_a_claim_that_a_new_directory_cannot_serve_is_refused(cluster):
     eventually(lambda: SELECTED not in cluster.plane.get(f"{CLAIMS}/photos")["metadata"].get("annotations", {}))
 
 
+def test_a_program_that_starts_later_takes_no_port(cluster):
+    cluster.add_node("a", "192.0.2.1")
+    cluster.expose("ingress", 80, 443)
+    eventually(lambda: cluster.addresses("ingress"))
+    cluster.report_ports("a", "80/TCP,8080/TCP")
+    # On this node, the program is the first.
+    cluster.add_node("b", "192.0.2.2", ports="80/TCP")
+    eventually(lambda: cluster.has_event("80/TCP is in use on node b"))
+    assert cluster.addresses("ingress") == ["192.0.2.1"]
+    assert not cluster.has_event("in use on node a")
+
+    cluster.change(f"{SERVICES}/ingress", lambda stored: stored["spec"]["ports"].append({"name": "new", "port": 8080}))
+    eventually(lambda: cluster.has_event("8080/TCP is in use on node a") and not cluster.addresses("ingress"))
+
+
 def test_a_port_stays_granted_while_it_is_not_served(cluster):
     cluster.add_node("a")
     cluster.expose("ingress", 80, 443)
     eventually(lambda: cluster.addresses("ingress"))
     cluster.expose("waiting", 80)
     cluster.expose("pinned", 80, loadBalancerIP="192.0.2.1")
-    cluster.report_ports("a", "443/TCP")
+    cluster.send("DELETE", f"{NODES}/a")
     eventually(lambda: not cluster.addresses("ingress"))
+    cluster.add_node("a", ports="443/TCP")
+    eventually(lambda: cluster.has_event("443/TCP is in use on node a"))
+    assert cluster.addresses("ingress") == []
     # A later pod displaces nobody.
     cluster.report_ports("a", "443/TCP", of_pods="443/TCP")
     eventually(lambda: cluster.addresses("ingress"))
@@ -350,6 +368,8 @@ def test_only_its_own_addresses_are_changed(cluster):
 def test_no_port_is_given_twice_and_no_free_one_is_withheld(cluster, seed):
     chance = random.Random(seed)
     nodes = {}
+    # A node that returns has the same program, so no program starts later than a Service.
+    programs = {}
     # The ports that each Service was seen to serve, and has not dropped since.
     kept = {}
 
@@ -376,7 +396,7 @@ def test_no_port_is_given_twice_and_no_free_one_is_withheld(cluster, seed):
         name, address = f"s{chance.randrange(6)}", f"192.0.2.{chance.randint(1, 3)}"
         if chance.random() < 0.25:
             if nodes.pop(address, None) is None:
-                nodes[address] = {chance.choice([80, 81, 90])}
+                nodes[address] = programs.setdefault(address, {chance.choice([80, 81, 90])})
                 cluster.add_node(address, address, ports=f"{min(nodes[address])}/TCP")
             else:
                 cluster.send("DELETE", f"{NODES}/{address}")

@@ -5,6 +5,7 @@ folder that tools/package has filled. Nothing runs outside of the machines' name
 directory with another version's containerd, ctr and containerd-shim-runc-v2.
 """
 
+import base64
 import contextlib
 import hashlib
 import json
@@ -85,6 +86,11 @@ FETCH = """
 import sys, urllib.request as request
 print(request.build_opener(request.ProxyHandler({})).open(sys.argv[1], timeout=3).read().decode())
 """
+PASSWORD = "pa$word"
+WITH_PROXY = ("env", f"HTTPS_PROXY=http://user:{PASSWORD}@127.0.0.1:3128", "no_proxy=direct.test")
+#: Logs each request, and forwards none.
+PROXY = r"sed '/^\r/q' >>/root/proxy.log"
+RUNTIME_PACKAGES = {"containerd", "runc", "containernetworking-plugins", "iptables"}
 HOST_PORT = json.dumps(
     {
         "spec": {
@@ -242,7 +248,8 @@ def check_refusals(machine):
     machine("ip", "route", "add", "10.244.0.0/24", "dev", "eth0", "table", "52")
     assert "use 10.245.0.0/16 for pods" in machine(*SETUP, "--dry-run")
     machine("ip", "route", "flush", "table", "52")
-    assert machine.run(*SETUP, stdin="n\n").returncode == 1
+    done = machine.run(*SETUP, stdin="n\n")
+    assert done.returncode == 1 and "for a machine or virtual machine that does nothing else" in done.stdout, done
     assert not (machine.root / "var/lib/martlet-node").exists()
 
 
@@ -258,6 +265,54 @@ def check_service(machine):
 
     eventually(reaches_both)
     assert eventually(lambda: kubectl(machine, "logs", max(pods))) == "serving\n"
+
+
+def listen(machine, port, command):
+    """Runs the command for each connection, until the unit `port-PORT.socket` is stopped."""
+    unit = f"/run/systemd/system/port-{port}"
+    machine("tee", f"{unit}.socket", stdin=f"[Socket]\nListenStream={port}\nAccept=yes\n")
+    machine("tee", f"{unit}@.service", stdin=f"[Service]\nStandardInput=socket\nExecStart={command}\n")
+    machine("systemctl", "start", f"port-{port}.socket")
+
+
+def install_resolved(machine):
+    """It uses the name server of /etc/resolv.conf, and runs until a reboot."""
+    path = machine.root / "etc/resolv.conf"
+    servers = path.read_text()
+    machine("apt-get", "install", "--yes", "--no-install-recommends", "systemd-resolved")
+    path.unlink()
+    path.write_text(servers)
+    machine("systemctl", "disable", "systemd-resolved")
+    machine("systemctl", "restart", "systemd-resolved")
+
+
+def check_resolver(machine, path):
+    words = ("get", "--raw=/api/v1/nodes/one/proxy/configz")
+    eventually(lambda: json.loads(kubectl(machine, *words))["kubeletconfig"]["resolvConf"] == path)
+
+
+def automatic_packages(machine):
+    return RUNTIME_PACKAGES & set(machine("apt-mark", "showauto").split())
+
+
+def check_proxy_settings(machine):
+    variables = machine("sh", "-c", "cat /proc/$(systemctl show martlet-containerd -P MainPID)/environ").split("\0")
+    assert WITH_PROXY[1] in variables
+    assert "NO_PROXY=martlet.internal,direct.test,.svc,.cluster.local,10.244.0.0/16,10.112.0.0/16" in variables
+    readable = machine("find", "/etc", "/var/lib/martlet-node/changes", "-type", "f", "-perm", "/044").splitlines()
+    assert machine.run("grep", "--files-with-matches", "--fixed-strings", PASSWORD, *readable).stdout == ""
+
+
+def check_proxy(machine):
+    check_proxy_settings(machine)
+    assert PASSWORD not in kubectl(machine, "get", "daemonsets", "-n=kube-system", "-o=yaml")
+    listen(machine, 3128, "sh /root/proxy")
+    (machine.root / "root/proxy").write_text(PROXY)
+    kubectl(machine, "run", "pulled", "-n=data", "--image=registry.test/app:1")
+    credentials = base64.b64encode(f"user:{PASSWORD}".encode()).decode()
+    for line in ("CONNECT registry.test:443", f"Proxy-Authorization: Basic {credentials}"):
+        eventually(lambda line=line: line in (machine.root / "root/proxy.log").read_text())
+    kubectl(machine, "delete", "-n=data", "pod/pulled", "--wait=false")
 
 
 def check_changed_ranges(machine):
@@ -326,8 +381,22 @@ def check_load_balancer(machine, subnet):
         "8099/TCP is in use",
     ):
         eventually(lambda cause=cause: cause in kubectl(machine, "get", "events"))
+    check_later_program(machine, subnet)
     check_later_pods(machine, subnet)
     kubectl(machine, "delete", "services", "again", "ssh", "host-port")
+
+
+def check_later_program(machine, subnet):
+    def reported():
+        return field(machine, r".metadata.annotations.martlet\.dev/host-ports", "node/one").split(",")
+
+    listen(machine, 80, "true")
+    eventually(lambda: "80/TCP" in reported())
+    eventually(lambda: "80/TCP is in use on node one" in field(machine, ".status.conditions", "service/again"))
+    assert field(machine, ".status.loadBalancer.ingress[*].ip", "service/front") == FIRST
+    assert eventually(lambda: fetch(subnet, f"http://{FIRST}")).startswith("web-")
+    machine("systemctl", "stop", "port-80.socket")
+    eventually(lambda: "80/TCP" not in reported())
 
 
 def check_later_pods(machine, subnet):
@@ -352,7 +421,8 @@ def join(machine, second):
     assert "token is invalid" in refusal(second, *command[:5], "abcdef.0123456789abcdef", *command[6:])
     assert "has a cluster of its own" in refusal(machine, *command)
     assert not (second.root / "var/lib/martlet-node").exists()
-    assert "The node two is ready" in second(*command, "--yes")
+    assert "The node two is ready" in second(*WITH_PROXY, *command, "--yes")
+    check_proxy_settings(second)
     assert field(machine, ".status.addresses[0].address", "node/two") == SECOND
 
 
@@ -438,6 +508,7 @@ def check_patch_release(machine):
     done = machine.run(*words)
     assert done.returncode == 0 and "keeping kube-proxy" in done.stderr and field(machine, *proxy) == image, done
     assert "The cluster is ready" in done.stdout
+    check_proxy_settings(machine)
     kubectl(machine, "delete", "pods", "-n=kube-system", "-l=k8s-app=kube-dns")
     eventually(lambda: field(machine, ".status.nodeInfo.kubeletVersion", "node/one") == new)
     machine(*IMAGES, "tag", image, image.replace(old, new))
@@ -459,6 +530,7 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     machine("dpkg", "--install", "/opt/martlet.deb")
     # Its package adds a directory to /usr/local.
     machine("apt-get", "install", "--yes", "--no-install-recommends", "ca-certificates")
+    install_resolved(machine)
     before = footprint(machine)
     check_refusals(machine)
     assert footprint(machine) == before
@@ -477,7 +549,12 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     machine("systemctl", "start", "containerd")
     machine("iptables", "--policy", "FORWARD", "DROP")
     other_containerd = machine("systemctl", "show", "containerd", "--property=MainPID")
-    assert "The cluster is ready" in machine(*SETUP, "--yes")
+    # As after a removal, or if Docker has brought them.
+    machine("apt-mark", "auto", *RUNTIME_PACKAGES)
+    done = machine.run(*WITH_PROXY, *SETUP, "--yes")
+    assert "The cluster is ready" in done.stdout and PASSWORD not in done.stdout + done.stderr, done
+    assert automatic_packages(machine) == set()
+    machine("apt-get", "autoremove", "--yes")
     assert machine("systemctl", "show", "containerd", "--property=MainPID") == other_containerd
     assert machine("ctr", "namespaces", "list", "--quiet") == ""
     assert machine("sh", "-c", "stat -c %U /proc/$(systemctl show martlet -P MainPID)") == "martlet\n"
@@ -496,6 +573,8 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
         "the pod network of martlet setup does not enforce NetworkPolicies: default/closed"
     ]
     check_import(machine)
+    check_proxy(machine)
+    check_resolver(machine, "/run/systemd/resolve/resolv.conf")
 
     (machine.root / "etc/systemd/system/docker.service").write_text(DOCKER)
     machine("systemctl", "enable", "docker")
@@ -509,6 +588,9 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     eventually(lambda: check_service(machine) is None)
     eventually(lambda: "--dport 8099" in machine("iptables-save"))
     check_volume(machine, starts=2)
+    check_resolver(machine, "/etc/resolv.conf")
+    machine("systemctl", "start", "systemd-resolved")
+    check_resolver(machine, "/run/systemd/resolve/resolv.conf")
     kubectl(machine, "delete", "-n=data", "statefulset/store", "pvc/files-store-0", "--wait=false")
 
     # Such as from DHCP.
@@ -529,6 +611,7 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     machine("iptables", "--append", "FORWARD", "--source", "192.0.2.1", "--jump", "DROP")
     machine("martlet", "setup", "--remove", "--yes")
     eventually(lambda: footprint(machine) == before)
+    assert automatic_packages(machine) == RUNTIME_PACKAGES
     assert re.findall(r"(?m)^-A .*|^:\S+ - ", machine("iptables-save")) == ["-A FORWARD -s 192.0.2.1/32 -j DROP"]
     eventually(lambda: not machine.run("pidof", "martlet", "kubelet", "containerd-shim-runc-v2", "httpd").stdout)
     assert sorted(path for path in (machine.root / "etc/kubernetes").rglob("*") if path.is_file()) == sorted(own_files)
