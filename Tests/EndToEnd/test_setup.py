@@ -589,8 +589,6 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     eventually(lambda: "--dport 8099" in machine("iptables-save"))
     check_volume(machine, starts=2)
     check_resolver(machine, "/etc/resolv.conf")
-    machine("systemctl", "start", "systemd-resolved")
-    check_resolver(machine, "/run/systemd/resolve/resolv.conf")
     kubectl(machine, "delete", "-n=data", "statefulset/store", "pvc/files-store-0", "--wait=false")
 
     # Such as from DHCP.
@@ -602,6 +600,9 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     eventually(lambda: field(machine, ".items", "pv") == "[]")
     assert list((machine.root / "var/lib/martlet-volumes").iterdir()) == []
 
+    # This restarts the kubelet, which would take a mounted volume for the disk, because the disk is a tmpfs.
+    machine("systemctl", "start", "systemd-resolved")
+    check_resolver(machine, "/run/systemd/resolve/resolv.conf")
     check_patch_release(machine)
     check_changed_ranges(machine)
 
