@@ -267,6 +267,11 @@ def test_the_kubelet_and_the_server_may_share_a_directory(machine):
     machine(f"{REMOVE} --delete-data; ls {own}")
 
 
+def test_the_kubelet_keeps_a_tenth_of_a_small_disk_free(machine):
+    machine("mount -t tmpfs -o size=6000M tmpfs /var/lib" + INSTALL)
+    assert "nodefs.available: 600Mi" in machine("cat /etc/martlet-node/kubelet.conf.d/10-setup.conf")
+
+
 def test_a_removal_finishes_the_last_step_of_another(machine):
     machine(f"mkdir /var/lib/martlet-node; {REMOVE} --delete-data; test ! -e /var/lib/martlet-node")
 

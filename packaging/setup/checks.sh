@@ -16,7 +16,7 @@ has_files() { [ -e "$1" ] && [ -n "$(find -H "$1" ! -type d -print -quit 2>&1)" 
 # Prints the space that the kubelet keeps free by evicting pods, and the disk's size, in MiB.
 disk_reserve() {
     local size
-    size=$(df --output=size --block-size=1M /var/lib | tr -dc 0-9)
+    size=$(df --output=size --block-size=1M /var/lib | tail -n 1 | tr -dc 0-9)
     echo "$((size / 10 < 4096 ? size / 10 : 4096)) $size"
 }
 
