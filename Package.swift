@@ -457,6 +457,7 @@ targets += group(
     "Tests/Support",
     [
         // A strategy that does everything wrong, for the tests of the host.
+        cModule("CFilteringPlugin", uses: "CSchedulerABI", headers: "."),
         cModule("CMisbehavingPlugin", uses: "CSchedulerABI", headers: "."),
         // Strategies as they were built with versions 1.0 to 1.2 of the interface.
         cModule("CReleasedPlugin", headers: "."),
@@ -648,7 +649,7 @@ let strategies: KeyValuePairs = [
     "spread": "Spread", "bin-packing": "BinPacking", "affinity": "Affinity", "misbehaving": "CMisbehavingPlugin",
     "released-1-0": "CReleasedPlugin", "released-1-1": "CReleasedPlugin11", "released-1-2": "CReleasedPlugin12",
     "released-1-3": "CReleasedPlugin13",
-    "curious": "CCuriousPlugin",
+    "curious": "CCuriousPlugin", "filtering": "CFilteringPlugin",
 ]
 
 var products: [Product] = strategies.map { .library(name: "martlet-\($0.key)", type: .dynamic, targets: [$0.value]) }

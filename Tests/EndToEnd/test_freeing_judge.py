@@ -175,3 +175,25 @@ def test_a_rebalancing_that_cannot_ask_the_filter_moves_nothing(story, tmp_path,
     done = subprocess.run(cluster.command("rebalance", "--yes", *flags), capture_output=True, text=True)
     assert done.returncode == 1 and done.stdout.startswith("No pod is moved") and problem in done.stdout
     assert {pod["metadata"]["uid"] for pod in cluster.pods()} == cluster.earlier
+
+
+def test_a_node_with_work_of_a_low_priority_is_not_free(story):
+    cluster = story(1, "spread", "spread")
+    cluster.must("POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "low"}, "value": -1000})
+    plan = subprocess.run(cluster.command("rebalance", "--dry-run", "--json"), capture_output=True, check=True)
+    node = json.loads(plan.stdout)["pods"][0]["from"]
+    cluster.add_job("batch", priorityClassName="low", nodeSelector={"kubernetes.io/hostname": node})
+    eventually(lambda: any(pod["spec"].get("priority") and pod["spec"].get("nodeName") for pod in cluster.pods()))
+    words = cluster.command("rebalance", "--cordon", "--yes", "--json", "--probation=1s")
+    freed = json.loads(subprocess.run(words, capture_output=True).stdout)["freedNodes"]
+    assert freed and node not in freed
+
+
+def test_a_drain_of_the_only_node_lists_its_downtime_and_ends(tmp_path):
+    cluster = Cluster(ControlPlane(tmp_path, "--simulated-nodes", "1").start())
+    cluster.await_nodes(1)
+    cluster.run("dns", "10m", replicas=2, kind="deployments")
+    words = [BIN / "martlet", "drain", "node-1", "--yes", "--json", "--kubeconfig", cluster.plane.kubeconfig]
+    done = subprocess.run(words, capture_output=True, timeout=3 * PATIENCE_SECONDS)
+    assert done.returncode == 0 and json.loads(done.stdout)["downtime"] == ["Deployment default/dns"]
+    assert not any(pod["spec"].get("nodeName") for pod in cluster.pods())

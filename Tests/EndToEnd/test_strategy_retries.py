@@ -99,3 +99,17 @@ def test_invalid_scores_fail_the_test_and_end_a_shadow(cluster, plugins):
     select(cluster, shadow="own")
     cluster.run("web", "10m", replicas=4)
     eventually(lambda: row(cluster) == ["spread", "spread", "ShadowRefused"])
+
+
+def test_pods_wait_for_a_failed_strategy_with_a_filter(cluster, plugins):
+    crashes = "pod->requests[MARTLET_RESOURCE_CPU] == 137 && (__builtin_trap(), 1)"
+    own_strategy.install(plugins, rejects=f"({crashes}) || marked")
+    select(cluster, strategy="own")
+    cluster.create("bug", "137m")
+    eventually(lambda: "new pods stay pending" in str(findings(cluster)))
+    cluster.create("web", "10m", replicas=6)
+    eventually(lambda: sum("PodScheduled" in str(pod["status"]) for pod in cluster.pods()) == 7)
+    assert not any(pod["spec"].get("nodeName") for pod in cluster.pods())
+    own_strategy.install(plugins, rejects="marked")
+    eventually(lambda: all(pod["spec"].get("nodeName") for pod in cluster.pods()))
+    assert "node-1" not in {pod["spec"]["nodeName"] for pod in cluster.pods()}

@@ -123,8 +123,8 @@ struct StrategyWorkerTests {
     func narrowing() throws {
         defer { removeDirectory() }
         let host = PluginHost(clock: { .zero }, wallSeconds: { 0 })
-        host.activate(try start("misbehaving", config: #"{"do":"narrow"}"#).worker)
-        let counter = HostServices.Counter(strategy: "misbehaving", name: "answers")
+        host.activate(try start("filtering", config: #"{"do":"narrow"}"#).worker)
+        let counter = HostServices.Counter(strategy: "filtering", name: "answers")
         let before = HostServices.shared.counters[counter] ?? 0
         var engine = cluster(host)
         engine.upsert(TrialScenario.pod(1), now: .zero)

@@ -20,7 +20,6 @@ import Testing
     @Test(arguments: [
         ("score", "fails to answer"),
         ("range", "gives scores that are not between 0 and 1000000"),
-        ("filter", "fails to answer"),
     ])
     func replacesAStrategyThatFailsThreeTimes(mode: String, complaint: String) throws {
         let host = host(try PluginDirectory("misbehaving").load("misbehaving", config: mode))
@@ -31,6 +30,14 @@ import Testing
             host.failure?.reason
                 == "strategy misbehaving \(complaint); the built-in strategy has taken over")
         if mode == "score" { #expect(answers == builtInAnswers) }
+    }
+
+    @Test func bindsNoPodWithoutTheFilterOfAFailedStrategy() throws {
+        let host = host(try PluginDirectory("filtering").load("filtering", config: "filter"))
+        #expect(try !Script.play(nodesAndPods, host: host).contains { $0.hasPrefix("bind") })
+        #expect(host.failure?.reason.contains("fails to answer; it has a filter, so new pods stay pending") == true)
+        host.activate(nil)
+        #expect(try Script.play(nodesAndPods, host: host) == builtInAnswers)
     }
 
     @Test func replacesAStrategyThatIsTooSlow() throws {
@@ -95,8 +102,7 @@ import Testing
     }
 
     @Test func letsAStrategyNarrowTheNodes() throws {
-        let directory = try PluginDirectory("misbehaving")
-        let host = host(try directory.load("misbehaving", config: "narrow"))
+        let host = host(try PluginDirectory("filtering").load("filtering", config: "narrow"))
         let answers = try Script.play(
             [
                 "node a cpu=4", "node b cpu=8", "pod default/one cpu=4", "pod default/two cpu=4", "run",
@@ -112,7 +118,7 @@ import Testing
     }
 
     @Test func explainsWhichNodesAStrategyRejects() throws {
-        let host = host(try PluginDirectory("misbehaving").load("misbehaving", config: "narrow"))
+        let host = host(try PluginDirectory("filtering").load("filtering", config: "narrow"))
         let answers = try Script.play(
             ["node a cpu=1", "node b cpu=8", "pod default/one cpu=4", "placement default/one"], host: host)
         #expect(

@@ -70,12 +70,6 @@ struct PodMobilityTests {
         #expect(try mobility(owner: "DaemonSet", "karpenter.sh/do-not-disrupt: 'true'").protectedUntilSeconds == .max)
     }
 
-    @Test func nothingIfItIsExpendable() throws {
-        #expect(try mobility(spec: "priority: -11").isExpendable)
-        #expect(try mobility(owner: nil, "\(Self.safeToEvict): 'true'").isExpendable)
-        #expect(try !mobility("\(Self.safeToEvict): 'true'", spec: "priority: -10").isExpendable)
-    }
-
     @Test func localData() throws {
         #expect(try mobility(spec: Self.scratch).emptyDirs == ["scratch"])
         #expect(try mobility(spec: "volumes: [{name: logs, hostPath: {path: /var/log}}]").localVolumes == ["logs"])

@@ -2,8 +2,6 @@
 public enum NodeTenancy: Sendable {
     case daemonSet
     case staticPod
-    /// The node is removed without finding another place for the pod.
-    case expendable
     /// An annotation forbids the pod's eviction.
     case optedOut
     /// The pod has to move first.
@@ -11,21 +9,16 @@ public enum NodeTenancy: Sendable {
 
     public static let safeToEvictAnnotation = "cluster-autoscaler.kubernetes.io/safe-to-evict"
     public static let doNotDisruptAnnotation = "karpenter.sh/do-not-disrupt"
-    /// The default of cluster-autoscaler's `--expendable-pods-priority-cutoff`.
-    private static let expendablePriority = -10
 
-    public init(controllerKind: String?, priority: Int, annotations: [String: String]) {
+    public init(controllerKind: String?, annotations: [String: String]) {
         if controllerKind == "DaemonSet" || annotations["cluster-autoscaler.kubernetes.io/daemonset-pod"] == "true" {
             self = .daemonSet
         } else if controllerKind == "Node" || annotations[CoreV1.Pod.mirrorAnnotation] != nil {
             self = .staticPod
         } else if Self.isOptedOut(annotations) {
             self = .optedOut
-        } else if annotations[Self.doNotDisruptAnnotation, default: "false"] != "false" {
-            self = .workload
         } else {
-            let isDisposable: Bool = controllerKind == nil && annotations[Self.safeToEvictAnnotation] == "true"
-            self = isDisposable || priority < Self.expendablePriority ? .expendable : .workload
+            self = .workload
         }
     }
 

@@ -66,6 +66,7 @@ static int32_t score(void *instance, const struct martlet_nodes *nodes,
     return MARTLET_OK;
 }
 
+#ifdef HAS_FILTER
 static int32_t filter(void *instance, const struct martlet_nodes *nodes,
                       const struct martlet_pod *pod, uint8_t *feasible) {
     (void)pod;
@@ -75,6 +76,7 @@ static int32_t filter(void *instance, const struct martlet_nodes *nodes,
         feasible[node] = mode_of(instance) == NARROW ? node == 0 && feasible[node] : 7;
     return mode_of(instance) == NARROW ? MARTLET_OK : MARTLET_FAILED;
 }
+#endif
 
 extern const struct martlet_scheduler_plugin martlet_scheduler_plugin;
 const struct martlet_scheduler_plugin martlet_scheduler_plugin = {
@@ -82,11 +84,15 @@ const struct martlet_scheduler_plugin martlet_scheduler_plugin = {
     .magic = MARTLET_SCHEDULER_MAGIC,
     .abi_major = MARTLET_SCHEDULER_ABI_MAJOR,
     .abi_minor = MARTLET_SCHEDULER_ABI_MINOR,
+#ifdef HAS_FILTER
+    .id = "filtering",
+    .filter = filter,
+#else
     .id = "misbehaving",
+#endif
     .version = "0.1",
     .create = create,
     .self_test = self_test,
     .score = score,
-    .filter = filter,
     .connect = connect_to,
 };

@@ -4,7 +4,7 @@ import StrategyHost
 // The words for consolidation plans and their reservations:
 //
 //     node NAME [opted-out], budget NAMESPACE/NAME [needs=2 always-allow]
-//     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once long-running expendable]
+//     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once long-running]
 //         [empty-dir=NAME one-node=CLAIM protected-until=1100 replaces=UID ip=ADDRESS]
 //     consolidate all [evictions=3 per-node=2 spared=UID price=NODE:2]: prints a plan, and changes nothing
 //         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied survive]
@@ -142,7 +142,6 @@ extension Words {
         mobility.addresses = list("ip")
         mobility.emptyDirs = list("empty-dir")
         mobility.singleNodeClaims = list("one-node")
-        mobility.isExpendable = says("expendable")
         mobility.protectedUntilSeconds = try amount("protected-until") ?? .min
         return mobility
     }

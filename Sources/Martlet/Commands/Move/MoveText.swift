@@ -105,6 +105,8 @@ struct MoveText: Sendable {
         return ["", head] + (report.freedNodes.isEmpty ? [] : [freed])
             + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
             + table(["NODE", "IS NOT FREE BECAUSE"], occupied.map { [$0.name, $0.reason] })
+            + (isDrain && !remaining.isEmpty
+                ? ["To evict them without waiting for replacements, which can cause downtime, use kubectl drain."] : [])
     }
 
     func json(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> String {

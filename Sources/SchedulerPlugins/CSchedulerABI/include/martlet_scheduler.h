@@ -18,7 +18,8 @@
  *   - It answers within the host's time budget and stays inside the arrays.
  *
  * The host checks answers: scores are clamped, nodes that are not feasible are ignored. A strategy
- * that fails three times is replaced by the host's own until somebody chooses again.
+ * that fails three times is replaced by the host's own, and is loaded again after a pause. If it
+ * has a filter, pods get no node meanwhile.
  *
  * Soft rules: pods have preferences, such as spreading over zones or avoiding a taint. The host adds
  * those that a strategy does not read to its scores, with kube-scheduler's weights, where the range

@@ -57,7 +57,7 @@ final class NodeFreeing: Sendable {
 extension CoreV1.Pod {
     var keepsNodeInUse: Bool {
         let tenancy = NodeTenancy(
-            controllerKind: metadata.controllerReference?.kind, priority: spec.priority ?? 0,
+            controllerKind: metadata.controllerReference?.kind,
             annotations: metadata.annotations)
         return isActive && tenancy.keepsNodeInUse
     }

@@ -303,7 +303,7 @@ extension EngineDriver {
             requested.strategy, loaded: host.active.id == requested.strategy ? host.active.sha256 : nil, members)
         libraries.add(requested.shadow, loaded: host.shadow?.sha256, members)
         let report = PolicyStatus(
-            generation: generation, active: host.active, refusal: refusal ?? host.failure,
+            generation: generation, active: host.active, refusal: refusal.map(host.explained) ?? host.failure,
             shadow: host.shadow, shadowRefusal: shadowRefusal ?? host.shadowFailure, lastDifference: lastDifference,
             promotion: host.active.id == promotion?.strategy ? promotion : nil, libraries: libraries,
             usage: usage.state)

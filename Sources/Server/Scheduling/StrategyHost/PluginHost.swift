@@ -51,6 +51,8 @@ public final class PluginHost: SchedulingStrategy {
     public private(set) var active: Active
     /// Why the built-in strategy replaced the active one, if it did.
     public private(set) var failure: PluginRefusal?
+    /// Whether the failed strategy has a filter. A binding cannot be undone, so its pods then get no node.
+    private var lacksFilter: Bool = false
     public private(set) var shadow: Shadow?
     /// Why the shadow strategy was removed, if it was.
     public private(set) var shadowFailure: PluginRefusal?
@@ -63,19 +65,19 @@ public final class PluginHost: SchedulingStrategy {
     private var failures = FailureCount()
     private var shadowFailures = FailureCount()
     private let callDurationMax: Duration
-    private let consequence: String
+    private let consequence: String?
     private let calls: StrategyCalls
     private let clock: () -> Duration
     private let wallSeconds: () -> Int64
 
     /// - Parameters:
     ///   - callDurationMax: Limit for the ``PluginStrategy/chargedTime`` of one call.
-    ///   - consequence: What follows when a strategy is replaced, for ``failure``.
+    ///   - consequence: What follows when a strategy is replaced, for ``failure``; nil in a scheduler.
     ///   - calls: Shows other threads whether a call has not returned.
     ///   - clock: Time since any fixed moment, for metrics.
     ///   - wallSeconds: Seconds since 1970, for reports.
     public init(
-        callDurationMax: Duration = .milliseconds(100), consequence: String = "the built-in strategy has taken over",
+        callDurationMax: Duration = .milliseconds(100), consequence: String? = nil,
         calls: StrategyCalls = StrategyCalls(),
         clock: @escaping () -> Duration, wallSeconds: @escaping () -> Int64
     ) {
@@ -87,6 +89,14 @@ public final class PluginHost: SchedulingStrategy {
     }
 
     public static let builtInID = "built-in"
+    private static let pendingPods: String =
+        "it has a filter, so new pods stay pending until it works or you select another strategy"
+
+    /// Returns the rejection of a strategy with its consequence, which ``failure`` would otherwise tell.
+    public func explained(_ refusal: PluginRefusal) -> PluginRefusal {
+        guard lacksFilter, let failure else { return refusal }
+        return PluginRefusal(id: refusal.id, reason: "\(refusal.reason). Before that, \(failure.reason)")
+    }
 }
 
 // MARK: - Replacing strategies
@@ -97,6 +107,7 @@ extension PluginHost {
         self.strategy = strategy
         failures = FailureCount()
         failure = nil
+        lacksFilter = false
         // The shadow is compared with another strategy now.
         shadow = shadow.map { Shadow(id: $0.id, faultlessSinceSeconds: $0.faultlessSinceSeconds, sha256: $0.sha256) }
         restart()
@@ -129,7 +140,7 @@ extension PluginHost {
 
 extension PluginHost {
     /// The default strategy leaves the weights to the profile, unless it has its own.
-    public var followsProfile: Bool { strategy.map { $0.id == "spread" && !$0.isConfigured } ?? true }
+    public var followsProfile: Bool { strategy.map { $0.id == "spread" && !$0.isConfigured } ?? !lacksFilter }
 
     public var weights: ScoreWeights? { strategy.map(\.weights) ?? ScoreWeights() }
 
@@ -157,17 +168,17 @@ extension PluginHost {
 
     public var observes: Bool { shadowStrategy != nil }
 
-    public var narrows: Bool { strategy?.narrows ?? false }
+    public var narrows: Bool { strategy?.narrows ?? lacksFilter }
 
     public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) {
-        guard let strategy else { return }
+        guard let strategy else { return unsafe feasible.update(repeating: 0, count: input.nodeCount) }
         let start = clock()
         let isSuccess = call(strategy, .active) {
             Self.withLabels(of: strategy, in: input) { unsafe strategy.narrow($0, feasible) }
         }
         guard let problem = problem(isSuccess, of: strategy, since: start, point: .filter) else { return }
-        // Discards what the strategy wrote. The engine excludes infeasible nodes itself.
-        for node in 0..<input.nodeCount { unsafe feasible[node] = 1 }
+        // A late result is still valid.
+        if !isSuccess || strategy.fault != nil { unsafe feasible.update(repeating: 0, count: input.nodeCount) }
         recordFailure(problem)
     }
 
@@ -357,9 +368,9 @@ extension PluginHost {
         epoch += 1
         guard failures.add() >= Self.failuresMax || strategy?.fault != nil, let failed = strategy else { return }
         strategy = nil
-        failure = PluginRefusal(
-            id: failed.id,
-            reason: "strategy \(failed.id) \(problem)\(Self.trigger); \(consequence)")
+        lacksFilter = failed.narrows
+        let effect = consequence ?? (lacksFilter ? Self.pendingPods : "the built-in strategy has taken over")
+        failure = PluginRefusal(id: failed.id, reason: "strategy \(failed.id) \(problem)\(Self.trigger); \(effect)")
         restart()
     }
 }

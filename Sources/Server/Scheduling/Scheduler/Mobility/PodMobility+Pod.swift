@@ -33,9 +33,8 @@ extension PodMobility {
         }
         if !isSafeToEvict, !volumes.isEmpty { addLocalData(volumes, annotations) }
         let tenancy = NodeTenancy(
-            controllerKind: owner?.kind, priority: Int(described.priority), annotations: annotations)
+            controllerKind: owner?.kind, annotations: annotations)
         anchor = anchor(of: described, tenancy)
-        isExpendable = tenancy == .expendable
     }
 
     private static func lastStart(of containers: [CoreV1.ContainerStatus]) -> Int64? {

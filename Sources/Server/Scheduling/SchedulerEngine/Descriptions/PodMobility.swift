@@ -42,8 +42,6 @@ public struct PodMobility: Hashable, Sendable {
     public var protectedUntilSeconds: Int64 = .min
     /// An annotation permits its eviction.
     public var isSafeToEvict = false
-    /// cluster-autoscaler removes its node without finding another place for it.
-    public var isExpendable = false
 
     public init() {}
 
@@ -65,7 +63,7 @@ extension PodDescription {
     }
 
     /// Whether its node cannot be removed while it runs there.
-    public var keepsNodeInUse: Bool { !isBeingDeleted && !mobility.isExpendable && !belongsToNode }
+    public var keepsNodeInUse: Bool { !isBeingDeleted && !belongsToNode }
 
     /// Whether it serves until it is deleted, so that it counts toward the availability of a workload.
     public var isLongRunning: Bool { (isReplica || alwaysRestarts) && !mobility.isPartOfNode }

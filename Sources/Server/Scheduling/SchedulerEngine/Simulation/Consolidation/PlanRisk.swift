@@ -30,10 +30,6 @@ extension ConsolidationPlanner {
         for move in plan.moves {
             if let pod = engine.pods[move.pod] { found.formUnion(risks(ofMoving: pod, surges: move.surges)) }
         }
-        for pod in plan.freedNodes.flatMap({ engine.pods(on: $0) }) where pod.mobility.isExpendable {
-            let message = "an expendable pod stays on a freed node, and ends when the node is removed"
-            found.insert(PlanRisk(.downtime, workload: pod.workloadTitle, message))
-        }
         for node in engine.table.nodes.indices
         where limits.drainedNodes.isEmpty && !isMeasured(node) && acceptsMoves(node) {
             let message: String = "its usage is not checked, because it has no valid metrics, so it gets no pods"

@@ -1,0 +1,3 @@
+/* The misbehaving strategy with its filter, for the configurations "filter" and "narrow". */
+#define HAS_FILTER
+#include "../CMisbehavingPlugin/misbehaving.c"
