@@ -440,3 +440,20 @@ def test_an_object_that_moves_to_a_subdirectory_keeps_its_earlier_version(tmp_pa
     moves = {"a/data.yaml": None, "a/disks/data.yaml": CLAIM, "a/web.yaml": None, "a/web/web.yaml": deployment(app="b")}
     [line] = Change(tmp_path, old, moves).objects()
     assert line.startswith("changed Deployment web: ") and line.endswith("!rejected")
+
+
+def test_the_update_of_each_copy_of_an_object_is_checked(tmp_path):
+    names = ["install-ha.yaml", "install-thick.yaml", "install.yaml"]
+    for name in names:
+        change = Change(tmp_path / name, dict.fromkeys(names, deployment()), {name: deployment(app="other")})
+        assert change.findings(".", "--previous", "../old") == [f"{name}:6 invalid-value"]
+        assert change.objects()[0].endswith("!rejected")
+
+
+def test_an_update_that_cannot_be_checked_is_named_without_a_secrets_value(tmp_path):
+    old, new = ({"pin.yaml": manifest("Secret", "pin", f"stringData: {{pin: {pin}}}")} for pin in (48213, "'48213'"))
+    change = Change(tmp_path, old, new)
+    assert change.findings(".", "--previous", "../old") == ["pin.yaml:1 unusable-previous?"]
+    assert "48213" not in str(change.report)
+    change.objects()
+    assert change.uncompared() == ["pin.yaml"]

@@ -37,9 +37,10 @@ struct Diagnosis {
     }
 
     func unusablePrevious(_ error: APIError) -> Finding {
-        manifest.finding(
-            .unusablePrevious, .warning,
-            "checked as a new object, because its previous version is rejected: \(error.message)")
+        // The message can quote a value.
+        let reason = manifest.identity.qualifiedKind == "Secret" ? "" : ": \(error.message)"
+        return manifest.finding(
+            .unusablePrevious, .warning, "checked as a new object, because its previous version is rejected\(reason)")
     }
 
     /// - Parameter error: Why a Namespace cannot have the name that the object refers to.

@@ -211,15 +211,26 @@ package struct RepositoryCheck {
         guard !unit.entries.isEmpty else { return [] }
         let namespace: String = unit.namespace ?? options.validation.namespace
         let shared: [Manifest] = setup.manifests(for: unit, at: index, namespace: namespace)
-        let earlier: [Int: Manifest] = previous?.updated(by: unit) ?? [:]
+        let updates = previous?.updated(by: unit) ?? []
+        let earlier = updates.first ?? [:]
         let included: [Manifest] = unit.manifests.filter { !results.excludes($0.origin.file, object: $0.identity) }
-        try await definitions.provide(for: included + shared + earlier.values, in: unit.directory)
+        try await definitions.provide(for: included + shared + updates.flatMap(\.values), in: unit.directory)
         // Nothing replaces text in the output of Helm, and a named file is about to be applied.
         let check = ClusterCheck(
             validator: validator, namespace: namespace, variables: options.settings.variables,
             guesses: unit.release == nil && !unit.isNamed)
         var verdicts: [Verdict] = try await check.verdicts(
             for: unit.entries + shared.map { .success($0) }, previous: earlier)
+        for round in updates.dropFirst() where !round.isEmpty {
+            let copies = round.sorted { $0.key < $1.key }
+            let versions = Dictionary(uniqueKeysWithValues: copies.enumerated().map { ($0, $1.value) })
+            let found = try await check.verdicts(for: copies.map { unit.entries[$0.key] }, previous: versions)
+            for (copy, verdict) in zip(copies, found) {
+                verdicts[copy.key].findings += verdict.findings.filter {
+                    $0.isAboutUpdate || $0.rule == .unusablePrevious
+                }
+            }
+        }
         let borrowed = shared.filter { setup.isBorrowedLimitRange($0, by: unit) }
         if !borrowed.isEmpty, verdicts.contains(where: { $0.findings.contains { $0.severity == .error } }) {
             let others = shared.filter { !setup.isBorrowedLimitRange($0, by: unit) }

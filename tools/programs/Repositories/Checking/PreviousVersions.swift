@@ -140,17 +140,23 @@ struct PreviousVersions {
         }
     }
 
-    /// Returns the versions that applying the unit updates. Only the first copy of an object has one.
-    func updated(by unit: Unit) -> [Int: Manifest] {
-        guard unit.deployment?.recreates != true else { return [:] }
-        var seen: Set<ObjectKey> = []
-        var found: [Int: Manifest] = [:]
+    /// Returns the versions that applying the unit updates: those of each object's first copy, of its second, and so on.
+    func updated(by unit: Unit) -> [[Int: Manifest]] {
+        guard unit.deployment?.recreates != true else { return [] }
+        var counts: [ObjectKey: Int] = [:]
+        var rounds: [[Int: Manifest]] = []
         let earlier: [Int: Object] = objects(for: unit)
-        for case (let index, .success(let manifest)) in unit.entries.enumerated()
-        where seen.insert(key(of: manifest, in: unit)).inserted && !Self.isRecreated(manifest) {
-            if let old = earlier[index]?.manifest, old.identity.name == manifest.identity.name { found[index] = old }
+        for case (let index, .success(let manifest)) in unit.entries.enumerated() {
+            let key = key(of: manifest, in: unit)
+            let round = counts[key, default: 0]
+            counts[key] = round + 1
+            if round == rounds.count { rounds.append([:]) }
+            guard let old = earlier[index]?.manifest, old.identity.name == manifest.identity.name,
+                !Self.isRecreated(manifest), round == 0 || old.bytes != manifest.bytes
+            else { continue }
+            rounds[round][index] = old
         }
-        return found
+        return rounds
     }
 
     /// Hooks are deleted before they are created, and so is what Flux or Argo CD is told to force.

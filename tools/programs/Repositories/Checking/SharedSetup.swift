@@ -88,7 +88,7 @@ extension Verdict {
     mutating func blame(_ ranges: [Manifest], unlessIn own: Verdict) {
         let names = ranges.map { "\($0.identity.name) of \($0.origin.file)" }.joined(separator: ", ")
         for (index, finding) in findings.enumerated()
-        where finding.severity == .error && !own.findings.contains(finding) {
+        where finding.severity == .error && !finding.isAboutUpdate && !own.findings.contains(finding) {
             findings[index].severity = .warning
             findings[index].suggestion = "only if its cluster has the LimitRange \(names)"
         }

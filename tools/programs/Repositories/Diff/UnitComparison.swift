@@ -256,6 +256,13 @@ struct UnitComparison {
                     && !settings.excludes(
                         Path(resolving: finding.file ?? file), object: manifest.identity, rule: finding.rule)
             }
+            if verdict.findings.contains(where: { $0.rule == .unusablePrevious }) {
+                let reason =
+                    "the update of \(object.identity.title) is not checked (`martlet validate --previous` says why)"
+                omissions.append(
+                    Omission(version: .current, unit: change.title, file: file, line: 1, reason: reason, isWhole: false)
+                )
+            }
             object.mark(manifest, errors: errors, hasSecretValues: hasSecretValues)
             change.objects.append(object)
         }

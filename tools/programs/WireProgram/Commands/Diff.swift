@@ -6,7 +6,7 @@ import Repositories
 
 struct Diff: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show what a change does to the rendered objects, without a cluster.",
+        abstract: "Show what a change does to the rendered objects, without a cluster (preview).",
         usage: "martlet diff [<options>] [<path> ...] (--base <revision> | --previous <directory>)",
         discussion: """
             Compare the files with a git revision or with another directory:
@@ -20,8 +20,8 @@ struct Diff: AsyncParsableCommand {
             whose pods will restart, what the server would reject, and removed claims, namespaces and \
             CustomResourceDefinitions. It hides a Secret's own values.
 
-            The rendering of Flux and Argo CD objects, and the hiding of passwords that are copied out of a Secret, \
-            are a preview.
+            It renders only the common fields of Flux and Argo CD objects, and can show a password that is copied out \
+            of a Secret.
 
             A line that begins with ? names each changed file and each deployment that is not compared. The exit \
             status is 0 without changes, 1 with changes or such lines, and greater after an error, such as a chart \

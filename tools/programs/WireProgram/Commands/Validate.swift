@@ -13,7 +13,7 @@ import Wire
 
 struct Validate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Check manifests, charts and kustomizations as the API server would, without a cluster.",
+        abstract: "Check manifests, charts and kustomizations as the API server would, without a cluster (preview).",
         usage: "martlet validate [<options>] [<path> ...]",
         discussion: """
             Check a repository, its custom resources, a change, or the output of another tool:
@@ -28,7 +28,7 @@ struct Validate: AsyncParsableCommand {
             Rendering uses the helm, and the kustomize or kubectl, on the PATH, in a sandbox. SOPS values and \
             ${VARIABLES} are unknown values. Webhooks are not called.
 
-            As a preview, the deployments of Argo CD and Flux are rendered with their values and patches. A warning \
+            The deployments of Argo CD and Flux are rendered with their values and patches. A warning \
             names each part that is left out.
 
             A repository keeps its settings in .martlet.yaml:
