@@ -266,3 +266,30 @@ def test_unusable_flags_are_rejected(flag, tmp_path):
     words = [BIN / "martlet", "serve", "--data-dir=d", "--listen=127.0.0.1:0", "--snapshot-interval=1h"]
     done = subprocess.run([*words, f"--snapshot-{flag}"], cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 64 and f"--snapshot-{flag.split('=')[0]}" in done.stderr
+
+
+def test_verify_needs_the_provider_identity_for_plain_objects(tmp_path):
+    plane = ControlPlane(tmp_path, QUIET).start()
+    ask(connect(plane), "POST", "/api/v1/namespaces/default/secrets", {"metadata": {"name": "db"}})
+    succeed("snapshot", tmp_path / "plain.snap", "--kubeconfig", plane.kubeconfig)
+    keys = tmp_path / "keys.json"
+
+    def flag(*others):
+        providers = [{"secretbox": {"keys": [{"name": "one", "secret": "A" * 43 + "="}]}}, *others]
+        head = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration"}
+        keys.write_text(json.dumps({**head, "resources": [{"resources": ["secrets"], "providers": providers}]}))
+        return f"--encryption-provider-config={keys}"
+
+    assert "cannot be decrypted: identity" in fail("verify", tmp_path / "plain.snap", flag())
+    succeed("verify", tmp_path / "plain.snap", flag({"identity": {}}))
+
+
+def test_a_restore_on_etcd_is_not_silently_ignored(tmp_path, etcd):
+    flag = f"--etcd-servers={etcd().urls}"
+    plane = ControlPlane(tmp_path, QUIET, flag).start()
+    succeed("snapshot", tmp_path / "etcd.snap", "--kubeconfig", plane.kubeconfig)
+    plane.stop()
+    succeed("restore", tmp_path / "etcd.snap", "--data-dir", plane.data)
+    with pytest.raises(AssertionError, match="martlet store export"):
+        plane.start()
+    assert ControlPlane(tmp_path, QUIET).start().get("/api/v1/namespaces/default")

@@ -67,7 +67,7 @@ extension StoreCommand {
             print(
                 "\(dataDir)/log: \(made.keys) keys, revision \(made.revision), "
                     + "cluster \(made.cluster)")
-            try ServedRecord.acceptNewStore(in: dataDir, isEncrypted: !summary.encryptionKeys.isEmpty)
+            try ServedRecord.acceptRestore(in: dataDir, isEncrypted: !summary.encryptionKeys.isEmpty)
             let keys = summary.encryptionKeys.keys.sorted().joined(separator: ", ")
             print(next(founders) + (keys.isEmpty ? "" : " --encryption-provider-config FILE"))
             if !keys.isEmpty { print("FILE must have these encryption keys: \(keys.printable)") }

@@ -32,7 +32,11 @@ package struct SnapshotSummary: Sendable {
             {
                 userObjects += 1
             }
-            guard let name = EncryptedValue(value)?.qualifiedKeyName else { return }
+            guard let name = EncryptedValue(value)?.qualifiedKeyName else {
+                // A plain value is replaced if the configuration refuses it.
+                if encryption?.decrypted(value, of: key) != nil { missingKeys.insert("identity") }
+                return
+            }
             encryptionKeys[name, default: 0] += 1
             if let encryption, encryption.decrypted(value, of: key) == nil { missingKeys.insert(name) }
         }

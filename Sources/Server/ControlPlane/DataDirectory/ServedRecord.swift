@@ -62,6 +62,18 @@ package struct ServedRecord: Codable, Equatable, Sendable {
         if hasServed || record.encrypts == true { try record.write(in: directory) }
     }
 
+    /// Does the same after a restore, which does not reach etcd: a directory that has served etcd must now serve its log.
+    package static func acceptRestore(in directory: String, isEncrypted: Bool) throws {
+        // A damaged record is replaced.
+        guard (try? read(in: directory))?.backend == .etcd else {
+            return try acceptNewStore(in: directory, isEncrypted: isEncrypted)
+        }
+        var record = ServedRecord()
+        record.backend = .log
+        record.encrypts = isEncrypted ? true : nil
+        try record.write(in: directory)
+    }
+
     /// Lets a directory serve the etcd that its store was exported to. The next start decides between the two.
     package static func acceptExport(of directory: String) throws {
         var record = try read(in: directory) ?? ServedRecord(inferredFrom: DirectoryContents(directory))
