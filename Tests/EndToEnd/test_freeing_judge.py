@@ -189,11 +189,13 @@ def test_a_node_with_work_of_a_low_priority_is_not_free(story):
     assert freed and node not in freed
 
 
-def test_a_drain_of_the_only_node_lists_its_downtime_and_ends(tmp_path):
+def test_disable_eviction_accepts_the_downtime_of_a_drain_without_room(tmp_path):
     cluster = Cluster(ControlPlane(tmp_path, "--simulated-nodes", "1").start())
     cluster.await_nodes(1)
     cluster.run("dns", "10m", replicas=2, kind="deployments")
     words = [BIN / "martlet", "drain", "node-1", "--yes", "--json", "--kubeconfig", cluster.plane.kubeconfig]
-    done = subprocess.run(words, capture_output=True, timeout=3 * PATIENCE_SECONDS)
+    done = subprocess.run([*words, "--timeout=5s"], capture_output=True)
+    assert done.returncode == 1 and b"add --disable-eviction" in done.stderr
+    done = subprocess.run([*words, "--disable-eviction"], capture_output=True, timeout=3 * PATIENCE_SECONDS)
     assert done.returncode == 0 and json.loads(done.stdout)["downtime"] == ["Deployment default/dns"]
     assert not any(pod["spec"].get("nodeName") for pod in cluster.pods())

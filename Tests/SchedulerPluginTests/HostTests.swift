@@ -32,12 +32,27 @@ import Testing
         if mode == "score" { #expect(answers == builtInAnswers) }
     }
 
-    @Test func bindsNoPodWithoutTheFilterOfAFailedStrategy() throws {
+    @Test func holdsOnlyThePodForWhichAFilterFails() throws {
         let host = host(try PluginDirectory("filtering").load("filtering", config: "filter"))
         #expect(try !Script.play(nodesAndPods, host: host).contains { $0.hasPrefix("bind") })
+        #expect(host.failure == nil && host.active.id == "filtering")
+    }
+
+    @Test func bindsNoPodWithoutTheFilterOfAFailedStrategy() throws {
+        let host = host(try PluginDirectory("filtering").load("filtering", config: "score"))
+        #expect(try Script.play(nodesAndPods, host: host).count { $0.hasPrefix("bind") } == PluginHost.failuresMax)
         #expect(host.failure?.reason.contains("fails to answer; it has a filter, so new pods stay pending") == true)
         host.activate(nil)
         #expect(try Script.play(nodesAndPods, host: host) == builtInAnswers)
+    }
+
+    /// The filter accepts only the first node.
+    @Test(arguments: [("a", true), ("b", false)])
+    func preemptsOnlyWhereTheFilterAccepts(victimNode: String, preempts: Bool) throws {
+        let host = host(try PluginDirectory("filtering").load("filtering", config: "narrow"))
+        let pods = ["a", "b"].map { "pod default/on-\($0) cpu=3 priority=\($0 == victimNode ? 1 : 10) node=\($0)" }
+        let script = ["node a cpu=4", "node b cpu=4"] + pods + ["pod default/high cpu=3 priority=10", "run"]
+        #expect(try Script.play(script, host: host).contains { $0.hasPrefix("make room") } == preempts)
     }
 
     @Test func replacesAStrategyThatIsTooSlow() throws {

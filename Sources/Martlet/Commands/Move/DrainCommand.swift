@@ -9,7 +9,8 @@ import Wire
 /// `martlet drain`: empties nodes of any cluster, and starts replacements first.
 struct DrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Drain nodes of any Kubernetes cluster. A Deployment's new pod starts first.",
+        commandName: "drain",
+        abstract: "Drain nodes of any Kubernetes cluster. A Deployment's new pod starts first (preview).",
         discussion: """
             Cordons the nodes, and starts the replacement of each Deployment's pod before that pod leaves. Then evicts \
             the other pods within their disruption budgets. Needs only a kubeconfig, and takes the flags of \
@@ -28,7 +29,10 @@ struct DrainCommand: AsyncParsableCommand {
     @Flag(help: "Leave the pods of DaemonSets alone.") var ignoreDaemonsets = false
     @Flag(help: "Also remove pods with an emptyDir, whose data is lost.") var deleteEmptydirData = false
     @Flag(help: "Also evict pods that have no controller.") var force = false
-    @Flag(help: "Delete pods instead of evicting them, and ignore disruption budgets.") var disableEviction = false
+    @Flag(
+        help:
+            "Delete pods without starting their replacements first, and ignore disruption budgets. The plan lists the downtime."
+    ) var disableEviction = false
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp("Time that each pod has to end. If negative, the pod's own.", valueName: "seconds"))

@@ -106,7 +106,7 @@ struct MoveText: Sendable {
             + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
             + table(["NODE", "IS NOT FREE BECAUSE"], occupied.map { [$0.name, $0.reason] })
             + (isDrain && !remaining.isEmpty
-                ? ["To evict them without waiting for replacements, which can cause downtime, use kubectl drain."] : [])
+                ? ["To accept downtime and ignore disruption budgets, add --disable-eviction."] : [])
     }
 
     func json(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> String {

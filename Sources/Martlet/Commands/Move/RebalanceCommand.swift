@@ -9,7 +9,7 @@ import StrategyHost
 struct RebalanceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rebalance",
-        abstract: "Free nodes of any Kubernetes cluster, or balance it. A Deployment's new pod starts first.",
+        abstract: "Free nodes of any Kubernetes cluster, or balance it. A Deployment's new pod starts first (preview).",
         discussion: """
             Executes the plan that martlet scheduler advise shows, waits until the moved pods have terminated, and \
             lists the nodes that are empty. By default, the nodes that stay in use keep room for the pods of any one \

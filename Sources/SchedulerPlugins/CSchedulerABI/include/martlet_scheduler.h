@@ -397,7 +397,8 @@ struct martlet_scheduler_plugin {
                        const struct martlet_pod *pod, const uint32_t *dirty, uint32_t dirty_count,
                        int32_t *scores);
     /* Narrows: may turn ones in feasible into zeros, which the host has copied for it from
-     * pod->feasible. May be NULL. */
+     * pod->feasible. Before a preemption, feasible has the nodes on which the pod may fit after it.
+     * A failure leaves the pod pending. May be NULL. */
     int32_t (*filter)(void *instance, const struct martlet_nodes *nodes,
                       const struct martlet_pod *pod, uint8_t *feasible);
     /* In which order to schedule a window of waiting pods of equal priority: writes each index

@@ -221,9 +221,10 @@ extension SchedulerEngine {
     }
 
     /// The node to which the pod is nominated, if it fits there now.
-    private func nominatedNode(of entry: PodEntry, _ cache: ClassCache) -> Int? {
+    private mutating func nominatedNode(of entry: PodEntry, _ cache: ClassCache) -> Int? {
         guard let name = entry.nominatedNode, let node = table.indexByName[name] else { return nil }
-        return failingTrial(NodeTrial(node), for: entry, cache) == nil ? node : nil
+        guard failingTrial(NodeTrial(node), for: entry, cache) == nil else { return nil }
+        return nodesRejectedByStrategy(among: [node], entry.podClass, cache).isEmpty ? node : nil
     }
 
     private mutating func bestNode(for pod: PodClass, _ cache: ClassCache) -> Int? {

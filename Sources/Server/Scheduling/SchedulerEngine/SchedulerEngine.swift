@@ -108,8 +108,6 @@ public struct SchedulerEngine: ~Copyable {
     /// Number of nodes that have a pod.
     public var nodesInUse: Int { table.nodes.count { $0?.pods.isEmpty == false } }
 
-    public var nodeCount: Int { table.nodeCount }
-
     public var counts: Counts {
         Counts(
             active: queue.activeCount, backingOff: queue.backingOffCount,

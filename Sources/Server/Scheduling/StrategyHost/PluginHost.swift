@@ -179,6 +179,8 @@ extension PluginHost {
         guard let problem = problem(isSuccess, of: strategy, since: start, point: .filter) else { return }
         // A late result is still valid.
         if !isSuccess || strategy.fault != nil { unsafe feasible.update(repeating: 0, count: input.nodeCount) }
+        // As in kube-scheduler, a filter's error holds only its pod. A trial or a simulation fails.
+        if !isSuccess, strategy.fault == nil, consequence == nil { return }
         recordFailure(problem)
     }
 

@@ -63,6 +63,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         }
         request.surgesOnCordon = true
         request.drainedNodes = Set(drain.nodes)
+        request.allowsSurges = !drain.disablesEviction
         request.options.isExplicitDrain = true
         request.options.acceptedOutages = nil
         request.options.permissions = [.criticalPods, .emptyDir, .singleReplicas]

@@ -55,9 +55,8 @@ struct LeavingPod: Sendable {
         // A new pod gets a new ephemeral volume.
         let anchors: [PodMobility.Anchor?] = [nil, .optedOut] + (pod.mobility.hasEphemeralClaim ? [.localData] : [])
         let isFree: Bool = anchors.contains(pod.mobility.anchor) && controller?.templateDemand?.nodeName == nil
-        // Whoever drains the only node expects downtime, and no autoscaler.
         canSurge =
-            isServing && isFree && engine.nodeCount > 1 && pod.keepsNodeInUse
+            isServing && isFree && conditions.allowsSurges && pod.keepsNodeInUse
             && pod.extraPodObstacle(controller) == nil
         isKeptByBudget = canSurge && engine.isKeptByBudget(pod, replacement: pod.replacementLabels(controller))
     }

@@ -35,6 +35,8 @@ struct RebalanceRequest: Equatable, Sendable {
     var isStopping = false
     /// For `martlet drain`: the nodes to drain, instead of all that are leaving.
     var drainedNodes: Set<String>?
+    /// False for `martlet drain --disable-eviction`, which accepts downtime as it does in kubectl.
+    var allowsSurges: Bool = true
     /// What the user of a command has confirmed, as in ``ConsolidationLimits``.
     var movablePods: Set<String>?
     var evictablePods: Set<String>?

@@ -99,6 +99,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
             conditions.probations[move.uid] = progress.request.probation(of: move, now: now)
         }
         conditions.departures = progress.unplaced.departures
+        conditions.allowsSurges = progress.request.allowsSurges
         return await cluster.ask { [needed = progress.reservations, conditions] engine in
             engine.keepReservations(of: needed.uids, roomFor: needed.rooms)
             return body(&engine, conditions)

@@ -122,6 +122,7 @@ extension SchedulerEngine {
         if isCached { preemptionDryRuns.synchronize(for: entry.podClass, table) }
         // There, the pod itself is nominated, and does not count.
         let ownNode = entry.nominatedNode.flatMap { table.indexByName[$0] }
+        let rejected = nodesRejectedByStrategy(among: (0..<slotCount).filter(cache.isResolvable), entry.podClass, cache)
         var best: PreemptionCandidate?
         var unresolvable: [[String]] = []
         var (count, isAnyHarmless) = (0, false)
@@ -130,6 +131,10 @@ extension SchedulerEngine {
         for slot in start..<start + slotCount {
             let node = slot < slotCount ? slot : slot - slotCount
             guard cache.isResolvable(node) else { continue }
+            guard !rejected.contains(node) else {
+                unresolvable.append([RejectionText.narrowed])
+                continue
+            }
             let known = isCached && node != ownNode ? preemptionDryRuns[node] : nil
             let result = known ?? dryRunPreemption(on: node, for: entry, cache, budgets)
             if isCached, known == nil, node != ownNode { preemptionDryRuns[node] = result }

@@ -238,6 +238,20 @@ final class ClassCache {
         totals(table).contains { $0.nodes > 0 && $0.status.dependsOnOtherNodes }
     }
 
+    /// Calls `body` while exactly these nodes count as feasible. Returns those of them that it has excluded.
+    func excluded(among nodes: [Int], slotCount: Int, by body: () -> Void) -> Set<Int> {
+        let saved = (0..<slotCount).map { feasible[$0] }
+        let savedCount = exchange(&feasibleCount, with: nodes.count)
+        defer {
+            for node in saved.indices { feasible[node] = saved[node] }
+            feasibleCount = savedCount
+        }
+        for node in saved.indices { feasible[node] = 0 }
+        for node in nodes { feasible[node] = 1 }
+        body()
+        return Set(nodes.filter { feasible[$0] == 0 })
+    }
+
     /// Counts the feasible nodes after the strategy has excluded some, and invalidates the cache.
     func recountNarrowed(_ table: borrowing NodeTable) {
         feasibleCount = 0

@@ -9,6 +9,8 @@ public struct MoveConditions: Sendable {
     public var probations: [String: Duration] = [:]
     /// Those that have no reservation.
     public var departures: Departures = [:]
+    /// False if a drain removes its pods without starting their replacements first.
+    public var allowsSurges: Bool = true
 
     public init(options: PlanOptions, owners: [String: OwnerDescription], nowSeconds: Int64) {
         self.options = options

@@ -109,6 +109,17 @@ extension SchedulerEngine {
         return cache.feasibleCount > 0
     }
 
+    /// Returns the nodes that the strategy's filter rejects, among some on which the pod need not fit yet.
+    mutating func nodesRejectedByStrategy(
+        among nodes: @autoclosure () -> [Int], _ pod: PodClass, _ cache: ClassCache
+    ) -> Set<Int> {
+        let strategy = strategy
+        guard strategy.narrows, isUpToStrategy(pod), case let nodes = nodes(), !nodes.isEmpty else { return [] }
+        return cache.excluded(among: nodes, slotCount: table.slotCount) {
+            unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
+        }
+    }
+
     /// Returns the strategy's scores with the soft rules that it leaves to the engine.
     mutating func strategyTotals(_ pod: PodClass, _ cache: ClassCache) -> Column<Int32>? {
         let strategy = strategy
