@@ -37,10 +37,11 @@ def run_round(server: str, tool: str, asked: argparse.Namespace, times: Times) -
             # The servers prepare their OpenAPI documents for a while after a write.
             time.sleep(asked.pause)
             began = time.monotonic()
-            done = subprocess.run([*command, "-R", "-f", asked.manifests], capture_output=True, text=True)
+            for path in sorted(asked.manifests.iterdir()):
+                done = subprocess.run([*command, "-f", path], capture_output=True, text=True)
+                if done.returncode != 0:
+                    raise SystemExit(f"{tool} fails for {path} on {server}:\n{done.stderr}")
             times[f"{step} on {server}"][tool].append(time.monotonic() - began)
-            if done.returncode != 0:
-                raise SystemExit(f"{tool} fails on {server}:\n{done.stderr}")
     shutil.rmtree(work)
 
 

@@ -104,7 +104,7 @@ class KubeAPIServer(Server):
         subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
         self.start([program, "--etcd-servers", etcd.url, "--cert-dir", work, "--bind-address", "127.0.0.1",
                     "--secure-port", str(self.port), "--endpoint-reconciler-type", "none",
-                    "--advertise-address", "127.0.0.1", "--authorization-mode", "Node,RBAC",
+                    "--advertise-address", "127.0.0.1", "--authorization-mode", "Node,RBAC", "--allow-privileged",
                     "--service-cluster-ip-range", "10.0.0.0/24", "--service-account-issuer", "https://127.0.0.1",
                     "--service-account-key-file", key, "--service-account-signing-key-file", key, *options],
                    work, users)
