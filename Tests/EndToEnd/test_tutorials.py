@@ -55,14 +55,20 @@ def test_the_examples_of_the_readme(tmp_path):
         server = terminal.serve("martlet serve --simulated-nodes 12 --listen 127.0.0.1:0")
         terminal.run(f"'{ROOT}/tools/demo' .build/debug/martlet '{server.kubeconfig}'")
         book.run()
-        shown = book.blocks[0].splitlines()[1]
-        assert terminal.run(f"({book.take()}) || echo $?") == f"{shown}\n1\n"
+
+        def run_and_compare(suffix=""):
+            shown = "".join(re.findall(r"(?m)^(?!\$ ).*\n", book.blocks[0]))
+            assert shown in terminal.run(f"exec 2>&1\n({book.take()}){suffix}")
+
+        run_and_compare()
+        run_and_compare()
         # The demo waits only for the shop. An early swap would pack the other pods, and leave nodes unused for good.
-        preview, swap = book.take().splitlines()
-        eventually(lambda: re.search(r"would free \d+ of 12 nodes", terminal.run(preview)))
-        terminal.run(swap)
-        shown = book.blocks[0].splitlines()[-1]
-        assert shown in terminal.run(f"exec 2>&1\n{book.take()}")
+        eventually(lambda: re.search(r"would free \d+ of 12 nodes", terminal.run("martlet scheduler advise")))
+        freed = re.search(r"(?m)^These nodes are empty and cordoned: (.+)$", book.run())[1].split()
+        cordoned = terminal.run("kubectl get nodes --field-selector spec.unschedulable=true -o name")
+        assert sorted(cordoned.split()) == sorted(f"node/{name}" for name in freed)
+        run_and_compare()
+        run_and_compare(" || [ $? = 1 ]")
 
 
 @pytest.mark.release
