@@ -40,10 +40,9 @@ extension Manifest {
     /// Returns the first unknown field for which a server has rejected an apply. Only the message names it.
     func undeclaredField(_ outcome: WriteOutcome) -> UnknownField? {
         guard let end = outcome.message.firstRange(of: ": field not declared in schema"),
-            let start = outcome.message[..<end.lowerBound].ranges(of: " .").last
+            let path = outcome.message[..<end.lowerBound].split(separator: " .").dropFirst().last
         else { return nil }
-        let path = String(outcome.message[start.upperBound..<end.lowerBound])
-        return UnknownField(path: path, in: self, type: Schema.kind(identity.apiVersion, identity.kind))
+        return UnknownField(path: String(path), in: self, type: Schema.kind(identity.apiVersion, identity.kind))
     }
 
     /// Returns the line of the field that a server has rejected; nil if the rejection is about no field.

@@ -15,6 +15,11 @@ struct ObjectKey: Hashable {
         name = object.name
     }
 
+    /// Whether a kustomization can make the second name of the first, with a prefix, a suffix or another hash.
+    static func mayRename(_ name: String, to other: String) -> Bool {
+        other.contains(String(withoutHash(name).dropLast { $0 == "-" }))
+    }
+
     /// Removes the hash that kustomize appends to the name of a generated object, but not its hyphen.
     static func withoutHash(_ name: String) -> String {
         guard let hash = name.split(separator: "-").last, hash.count == 10,

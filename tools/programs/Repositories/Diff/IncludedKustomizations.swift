@@ -21,7 +21,7 @@ enum IncludedKustomizations {
         let shown = Dictionary(grouping: report.units.flatMap(\.objects)) { [$0.kind.rawValue, $0.identity.kind] }
         func isShown(_ object: ObjectChange) -> Bool {
             shown[[object.kind.rawValue, object.identity.kind]]?.contains { other in
-                other.identity.name.contains(ObjectKey.withoutHash(object.identity.name).dropLast { $0 == "-" })
+                ObjectKey.mayRename(object.identity.name, to: other.identity.name)
                     && (object.kind != .changed || object.fields.allSatisfy { has(other.fields, $0) })
             } == true
         }

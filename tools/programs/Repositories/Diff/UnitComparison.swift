@@ -55,9 +55,10 @@ struct UnitComparison {
             guard graph.isApplied(unit) else { return true }
             // A plain directory that gets its own kustomization is compared with it.
             let isConverted = other.byID[Unit.ID(directory: id(unit.id).directory, variant: "kustomization")] != nil
-            let name = ObjectKey.withoutHash(manifest.identity.name).dropLast { $0 == "-" }
             return (unit.needsRendering || !isConverted)
-                && other.objects[file]?.contains { $0.kind == manifest.identity.kind && $0.name.contains(name) } == true
+                && other.objects[file]?.contains {
+                    $0.kind == manifest.identity.kind && ObjectKey.mayRename(manifest.identity.name, to: $0.name)
+                } == true
         }
 
         func id(_ own: Unit.ID) -> Unit.ID { names.trees?.current(own) ?? own }
