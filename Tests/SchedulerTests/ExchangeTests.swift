@@ -114,7 +114,10 @@ struct ExchangeTests {
                 == "strategy misbehaving does not answer while it is loaded, so it is not used; choose another strategy, "
                 + "or install a library that works")
         task.cancel()
+        // A retry may have begun to load the strategy again, and only time ends that.
+        let clock = Task { await time.advance(until: { Task.isCancelled }) }
         await task.value
+        clock.cancel()
     }
 
     @Test("is reported although the API fails at first")
