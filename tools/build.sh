@@ -131,6 +131,9 @@ choose_debug_build() {
 
 swift_build_debug() { # argument...
     local -x MARTLET_LEAN_TESTS=1
+    # SwiftPM's own entry point for tests needs an index to look for XCTest cases, of which there are none. Every build
+    # has this one, because a build of the tests reuses the plan of a build of the programs.
+    [ -f XCTMain.swift ] || printf 'import Testing\nawait Testing.__swiftPMEntryPoint() as Never\n' >XCTMain.swift
     # Larger batches parse a module less often.
     if [ "${debug:?is set by choose_debug_build}" = incremental ]; then
         swift_build -Xswiftc -driver-batch-size-limit -Xswiftc 100 "$@"

@@ -6,11 +6,7 @@
 test_seconds_max=900
 unit_tests=.build/debug/martletPackageTests.xctest
 
-swift_build_tests() {
-    # SwiftPM's own entry point needs an index to look for XCTest cases, of which there are none.
-    [ -f XCTMain.swift ] || printf 'import Testing\nawait Testing.__swiftPMEntryPoint() as Never\n' >XCTMain.swift
-    swift_build_debug --build-tests
-}
+swift_build_tests() { swift_build_debug --build-tests; }
 
 # The programs and strategies that end-to-end tests start.
 copy_programs() {
