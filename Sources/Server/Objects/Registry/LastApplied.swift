@@ -4,8 +4,8 @@ import Wire
 /// The annotation that contains the configuration of the last client-side `kubectl apply`.
 ///
 /// Server-side apply by kubectl updates it, so that users can return to client-side apply.
-enum LastApplied {
-    static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+package enum LastApplied {
+    package static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
     /// The manager name of kubectl's server-side apply.
     private static let kubectl = "kubectl"
     /// The limit for names and values of all annotations of an object.

@@ -1,5 +1,6 @@
 import APIErrors
 import Manifests
+import Registry
 import Wire
 
 /// Gives the field manager of an apply what client-side `kubectl apply` and `submit --apply` own.
@@ -9,7 +10,7 @@ struct FieldTakeover {
     let manager: String
 
     static let kubectl: String = "kubectl"
-    private static let annotation: String = "kubectl.kubernetes.io/last-applied-configuration"
+    private static let annotation: String = LastApplied.annotation
     /// Keeps the annotation, with which users can return to client-side apply.
     private static let annotationManager: String = "kubectl-last-applied"
 

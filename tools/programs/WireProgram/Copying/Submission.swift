@@ -123,7 +123,7 @@ struct Submission {
             let identity: ObjectIdentity = manifests[index].identity
             return OrderPlace(
                 Prerequisite(group: identity.group, kind: identity.kind),
-                namespace: identity.namespace.isEmpty ? settings.namespace : identity.namespace, isAddition: false)
+                namespace: settings.namespace(of: manifests[index]), isAddition: false)
         }
         var order = PrerequisiteOrder()
         var awaitedCounts: [Int: Int] = [:]
@@ -150,7 +150,7 @@ struct Submission {
             if !identity.name.isEmpty {
                 let isNamespaced: Bool =
                     Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
-                let namespace: String = identity.namespace.isEmpty ? settings.namespace : identity.namespace
+                let namespace: String = settings.namespace(of: manifests[index])
                 let key: [String] = [identity.qualifiedKind, isNamespaced ? namespace : "", identity.name]
                 round = counts[key, default: 0]
                 counts[key] = round + 1
@@ -243,7 +243,7 @@ struct Submission {
         let advice = manifest.undeclaredField(outcome)?.suggestion.map { " (\($0))" } ?? ""
         let rejection = Result.rejected(outcome.message + advice)
         guard !settings.isAtomic else { return outcome.code == 424 ? .rejected("") : rejection }
-        let namespace: String = manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
+        let namespace: String = settings.namespace(of: manifest)
         if settings.isDryRun, outcome.code == 404 {
             if outcome.lacksNamespace
                 ? newNamespaces.contains(namespace) : newKinds.contains(manifest.identity.qualifiedKind)
