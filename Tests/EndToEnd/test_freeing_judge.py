@@ -199,3 +199,16 @@ def test_disable_eviction_accepts_the_downtime_of_a_drain_without_room(tmp_path)
     done = subprocess.run([*words, "--disable-eviction"], capture_output=True, timeout=3 * PATIENCE_SECONDS)
     assert done.returncode == 0 and json.loads(done.stdout)["downtime"] == ["Deployment default/dns"]
     assert not any(pod["spec"].get("nodeName") for pod in cluster.pods())
+
+
+@pytest.mark.parametrize("flags", [[], ["--disable-eviction"]])
+def test_disable_eviction_is_not_suggested_for_a_pod_that_is_terminating(tmp_path, flags):
+    cluster = Cluster(ControlPlane(tmp_path, "--simulated-nodes", "1").start())
+    cluster.await_nodes(1)
+    metadata = {"name": "held", "finalizers": ["example.com/hold"]}
+    spec = {"nodeName": "node-1", "containers": [{"name": "main", "image": "main"}]}
+    cluster.must("POST", "/api/v1/namespaces/default/pods", {"metadata": metadata, "spec": spec})
+    cluster.must("DELETE", "/api/v1/namespaces/default/pods/held")
+    words = [BIN / "martlet", "drain", "node-1", "--yes", "--force", "--kubeconfig", cluster.plane.kubeconfig]
+    done = subprocess.run([*words, "--timeout=3s", *flags], capture_output=True)
+    assert done.returncode == 1 and b"default/held" in done.stdout and b"--disable-eviction" not in done.stdout

@@ -105,7 +105,7 @@ struct MoveText: Sendable {
         return ["", head] + (report.freedNodes.isEmpty ? [] : [freed])
             + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
             + table(["NODE", "IS NOT FREE BECAUSE"], occupied.map { [$0.name, $0.reason] })
-            + (isDrain && !remaining.isEmpty
+            + (report.hasProtectedPods
                 ? ["To accept downtime and ignore disruption budgets, add --disable-eviction."] : [])
     }
 

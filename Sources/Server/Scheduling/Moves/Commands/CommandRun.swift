@@ -223,6 +223,9 @@ struct CommandRun<Cluster: CommandedCluster> {
         for (index, pod) in report.pods.enumerated() where open.contains(pod.uid) && !pod.hasLeft {
             report.pods[index].reason = "its move could not be undone; run the command again to end it"
         }
+        report.hasProtectedPods =
+            settings.drain?.disablesEviction == false
+            && report.pods.contains { !$0.hasLeft && $0.isConfirmed && !terminating.contains($0.uid) }
         // Only the replacements of evicted pods were awaited, which `kubectl drain` never does.
         if settings.drain != nil, report.pods.allSatisfy(\.hasLeft) { report.failure = nil }
     }

@@ -46,6 +46,8 @@ package struct MoveReport: Sendable {
     package var occupiedNodes: [(name: String, reason: String)] = []
     /// Whether a drain lacks one of the flags with which `kubectl drain` confirms a loss.
     package var lacksConsent = false
+    /// Whether a drain has left pods that `--disable-eviction` would delete.
+    package var hasProtectedPods: Bool = false
     /// Why the command has ended early.
     package var failure: String?
 
