@@ -110,6 +110,7 @@ def test_pods_wait_for_a_failed_strategy_with_a_filter(cluster, plugins):
     cluster.create("web", "10m", replicas=6)
     eventually(lambda: sum("PodScheduled" in str(pod["status"]) for pod in cluster.pods()) == 7)
     assert not any(pod["spec"].get("nodeName") for pod in cluster.pods())
+    assert {pod["status"]["conditions"][0]["reason"] for pod in cluster.pods()} == {"SchedulerError"}
     own_strategy.install(plugins, rejects="marked")
     eventually(lambda: all(pod["spec"].get("nodeName") for pod in cluster.pods()))
     assert "node-1" not in {pod["spec"]["nodeName"] for pod in cluster.pods()}

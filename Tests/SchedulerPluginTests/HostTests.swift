@@ -34,7 +34,9 @@ import Testing
 
     @Test func holdsOnlyThePodForWhichAFilterFails() throws {
         let host = host(try PluginDirectory("filtering").load("filtering", config: "filter"))
-        #expect(try !Script.play(nodesAndPods, host: host).contains { $0.hasPrefix("bind") })
+        let answers = try Script.play(nodesAndPods, host: host)
+        #expect(!answers.contains { $0.hasPrefix("bind") })
+        #expect(answers.count { $0.hasSuffix(": the filter of the scheduling strategy has failed") } == 4)
         #expect(host.failure == nil && host.active.id == "filtering")
     }
 

@@ -12,6 +12,9 @@ public final class PluginHost: SchedulingStrategy {
     /// Number of consecutive successes that cancel one failure.
     static let successesPerFailure = 1000
 
+    /// What the decisions are used for.
+    public enum Purpose: Sendable { case scheduling, simulation, trial }
+
     /// The strategy that decides at present.
     public struct Active: Equatable, Sendable {
         public var id: String
@@ -65,23 +68,22 @@ public final class PluginHost: SchedulingStrategy {
     private var failures = FailureCount()
     private var shadowFailures = FailureCount()
     private let callDurationMax: Duration
-    private let consequence: String?
+    private let purpose: Purpose
     private let calls: StrategyCalls
     private let clock: () -> Duration
     private let wallSeconds: () -> Int64
 
     /// - Parameters:
     ///   - callDurationMax: Limit for the ``PluginStrategy/chargedTime`` of one call.
-    ///   - consequence: What follows when a strategy is replaced, for ``failure``; nil in a scheduler.
     ///   - calls: Shows other threads whether a call has not returned.
     ///   - clock: Time since any fixed moment, for metrics.
     ///   - wallSeconds: Seconds since 1970, for reports.
     public init(
-        callDurationMax: Duration = .milliseconds(100), consequence: String? = nil,
+        callDurationMax: Duration = .milliseconds(100), purpose: Purpose = .scheduling,
         calls: StrategyCalls = StrategyCalls(),
         clock: @escaping () -> Duration, wallSeconds: @escaping () -> Int64
     ) {
-        (self.callDurationMax, self.consequence) = (callDurationMax, consequence)
+        (self.callDurationMax, self.purpose) = (callDurationMax, purpose)
         self.calls = calls
         self.clock = clock
         self.wallSeconds = wallSeconds
@@ -170,18 +172,25 @@ extension PluginHost {
 
     public var narrows: Bool { strategy?.narrows ?? lacksFilter }
 
-    public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) {
-        guard let strategy else { return unsafe feasible.update(repeating: 0, count: input.nodeCount) }
+    public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) -> Bool {
+        if let strategy, unsafe filter(with: strategy, input, feasible) { return true }
+        unsafe feasible.update(repeating: 0, count: input.nodeCount)
+        return false
+    }
+
+    /// Returns whether the result is valid, as a late one is.
+    private func filter(
+        with strategy: any PluginStrategy, _ input: StrategyInput, _ feasible: UnsafeMutablePointer<UInt8>
+    ) -> Bool {
         let start = clock()
         let isSuccess = call(strategy, .active) {
             Self.withLabels(of: strategy, in: input) { unsafe strategy.narrow($0, feasible) }
         }
-        guard let problem = problem(isSuccess, of: strategy, since: start, point: .filter) else { return }
-        // A late result is still valid.
-        if !isSuccess || strategy.fault != nil { unsafe feasible.update(repeating: 0, count: input.nodeCount) }
-        // As in kube-scheduler, a filter's error holds only its pod. A trial or a simulation fails.
-        if !isSuccess, strategy.fault == nil, consequence == nil { return }
-        recordFailure(problem)
+        guard let problem = problem(isSuccess, of: strategy, since: start, point: .filter) else { return true }
+        // As in kube-scheduler, a filter's error holds only its pod.
+        let holdsOnlyPod = purpose == .scheduling && !isSuccess && strategy.fault == nil
+        if !holdsOnlyPod { recordFailure(problem) }
+        return isSuccess && strategy.fault == nil
     }
 
     public func score(_ input: StrategyInput) -> Bool {
@@ -371,7 +380,12 @@ extension PluginHost {
         guard failures.add() >= Self.failuresMax || strategy?.fault != nil, let failed = strategy else { return }
         strategy = nil
         lacksFilter = failed.narrows
-        let effect = consequence ?? (lacksFilter ? Self.pendingPods : "the built-in strategy has taken over")
+        let effect =
+            switch purpose {
+            case .scheduling: lacksFilter ? Self.pendingPods : "the built-in strategy has taken over"
+            case .simulation: "the simulation has no result"
+            case .trial: "a server would stop using it"
+            }
         failure = PluginRefusal(id: failed.id, reason: "strategy \(failed.id) \(problem)\(Self.trigger); \(effect)")
         restart()
     }

@@ -95,7 +95,7 @@ struct SimulatedStrategies: Sendable {
         for request: SimulationRequest, _ snapshot: ClusterSnapshot, _ calls: StrategyCalls
     ) throws(APIError) -> PluginHost {
         let host = PluginHost(
-            callDurationMax: Self.callDurationMax, consequence: "the simulation has no result", calls: calls,
+            callDurationMax: Self.callDurationMax, purpose: .simulation, calls: calls,
             clock: { [time] in time.uptime },
             wallSeconds: { [time] in time.now.seconds })
         let isNamed = !request.strategy.isEmpty

@@ -37,6 +37,7 @@ enum RejectionText {
     static let termsConflict = "pod affinity terms conflict"
     /// Kubernetes has no such reason: the strategy excluded all nodes.
     static let narrowed = "node(s) were turned down by the scheduling strategy"
+    static let strategyFailed: String = "the filter of the scheduling strategy has failed"
     static let enforcedAffinity = "node(s) didn't match scheduler-enforced node affinity"
     static let notHelpful = "Preemption is not helpful for scheduling"
     static let noClaims = "no new claims to deallocate"
@@ -90,6 +91,11 @@ extension SchedulerEngine {
             rejection.message =
                 "running \"\(FilterPlugin.dynamicResources.name)\" filter plugin: "
                 + devices.text(of: failure, for: pod)
+            return (rejection, nil)
+        }
+        if cache.hasStrategyFailed {
+            rejection.isError = true
+            rejection.message = RejectionText.strategyFailed
             return (rejection, nil)
         }
         let intro = "0/\(table.nodeCount) nodes are available:"

@@ -62,7 +62,8 @@ struct NodeExplainer {
             }
         }
         if found.obstacles.isEmpty, cache.status(of: node) == .feasible {
-            found.obstacles = [.init(filter: "Strategy", reason: RejectionText.narrowed)]
+            let reason = cache.hasStrategyFailed ? RejectionText.strategyFailed : RejectionText.narrowed
+            found.obstacles = [.init(filter: "Strategy", reason: reason)]
             found.changes.add(.otherStrategy)
         } else if found.obstacles.isEmpty {
             found.add(cache.status(of: node), "room is reserved for more important pods")

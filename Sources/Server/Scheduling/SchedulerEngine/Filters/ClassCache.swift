@@ -23,6 +23,8 @@ final class ClassCache {
     /// 1 for each feasible node, after the strategy has excluded nodes.
     let feasible: Column<UInt8>
     private(set) var feasibleCount = 0
+    /// Whether the strategy has excluded all nodes because its filter gave no answer.
+    var hasStrategyFailed: Bool = false
     /// Nodes that only nominated pods make infeasible.
     private var reserved = ReservedNodes()
     /// Nodes that have changed since nominated pods were considered; nil for all.

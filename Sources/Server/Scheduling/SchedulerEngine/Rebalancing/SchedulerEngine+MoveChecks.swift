@@ -80,12 +80,8 @@ extension SchedulerEngine {
         return .possible(owner: uid, surges: surges)
     }
 
-    /// The strategy is asked only about nodes that pass the other filters.
     private mutating func strategyAccepts(_ pod: PodEntry, on node: Int) -> Bool {
-        guard strategy.narrows else { return true }
-        let cache = evaluate(pod.podClass)
-        guard cache.feasible[node] != 0 else { return true }
-        return narrow(pod.podClass, cache) && cache.feasible[node] != 0
+        !strategy.narrows || nodesRejectedByStrategy(among: [node], pod.podClass, evaluate(pod.podClass)).isEmpty
     }
 
     /// Whether one of these nodes has a workload.

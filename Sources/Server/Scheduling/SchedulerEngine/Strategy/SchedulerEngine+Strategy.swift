@@ -102,8 +102,10 @@ extension SchedulerEngine {
     /// Lets the strategy exclude nodes. Returns whether a feasible node is left.
     mutating func narrow(_ pod: PodClass, _ cache: ClassCache) -> Bool {
         let strategy = strategy
+        cache.hasStrategyFailed = false
         if cache.feasibleCount > 0, strategy.narrows, isUpToStrategy(pod) {
-            unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
+            let isSuccess = unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
+            cache.hasStrategyFailed = !isSuccess
             cache.recountNarrowed(table)
         }
         return cache.feasibleCount > 0
@@ -116,7 +118,7 @@ extension SchedulerEngine {
         let strategy = strategy
         guard strategy.narrows, isUpToStrategy(pod), case let nodes = nodes(), !nodes.isEmpty else { return [] }
         return cache.excluded(among: nodes, slotCount: table.slotCount) {
-            unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
+            _ = unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
         }
     }
 

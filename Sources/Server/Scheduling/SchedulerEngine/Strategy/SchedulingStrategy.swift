@@ -82,8 +82,9 @@ public protocol SchedulingStrategy: AnyObject {
     /// Whether the engine must call ``didSelect(_:_:)``.
     var observes: Bool { get }
 
-    /// May change ones to zeros in `feasible`, which has one element for each node.
-    func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>)
+    /// May change ones to zeros in `feasible`, which has one element for each node. Returns false if it cannot
+    /// decide; it has then rejected all nodes.
+    func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) -> Bool
 
     /// Writes a score from 0 for each feasible node. Returns false if it cannot; the engine then uses Kubernetes'
     /// scores for this decision.
@@ -126,7 +127,7 @@ public final class BuiltInStrategy: SchedulingStrategy {
 
     public init() {}
 
-    public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) {}
+    public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) -> Bool { true }
     public func score(_ input: StrategyInput) -> Bool { false }
     public func didSelect(_ node: Int, _ input: StrategyInput) {}
 }

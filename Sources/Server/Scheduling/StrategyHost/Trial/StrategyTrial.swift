@@ -99,7 +99,7 @@ public struct StrategyTrial {
     }
 
     private func host() -> PluginHost {
-        let host = PluginHost(consequence: "a server would stop using it", clock: clock, wallSeconds: { 0 })
+        let host = PluginHost(purpose: .trial, clock: clock, wallSeconds: { 0 })
         host.activate(strategy)
         return host
     }
