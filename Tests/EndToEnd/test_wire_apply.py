@@ -168,6 +168,15 @@ def test_alternating_with_kubectl_gives_the_objects_and_owners_of_kubectl(kubeco
                 namespace.kubectl(*edit)
 
 
+def test_a_rejected_removal_of_fields_is_a_warning_as_in_kubectl(place):
+    frozen = "\nimmutable: true"
+    place.kubectl("apply", "-f", "-", stdin=joined(*(settings(name, a="1", b="1") + frozen for name in "pq")))
+    assert place.kubectl.run("apply", "--server-side", "-f", "-", stdin=settings("p", a="1") + frozen).returncode == 0
+    said = place.apply(settings("q", a="1") + frozen)
+    assert "warning: applied, but the fields that its file no longer has are not removed" in said
+    assert place.data() == dict.fromkeys("pq", {"a": "1", "b": "1"})
+
+
 def test_it_takes_over_what_submit_has_applied(place):
     place.apply(settings(a="1", b="1", c="1"), "--apply", command="submit")
     assert "--force-conflicts" in place.apply(settings(a="2"), "--field-manager", "other", status=1)

@@ -26,7 +26,9 @@ struct ApplyWriter {
             guard let warnings = earlierWarnings[outcome.id] else { return outcome }
             outcome.warnings = warnings + outcome.warnings
             outcome.message = "applied, but the fields that its file no longer has are not removed: \(outcome.message)"
-            return outcome
+            guard !outcome.isSuccess, !outcome.isUnknown, outcome.retryAfterSeconds == 0 else { return outcome }
+            // As in kubectl, only the first apply decides whether an object is rejected.
+            return WriteOutcome(id: outcome.id, code: 200, warnings: outcome.warnings + [outcome.message])
         }
         guard !settings.isAtomic else { return receive(try await writeAtomically(writes).map(finish)) }
         var applies = writes
