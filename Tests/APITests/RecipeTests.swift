@@ -248,10 +248,10 @@ private struct SimilarWrites {
             let selector = pick([
                 #""matchLabels":{"app":"a"}"#, #""matchExpressions":[{"key":"app","operator":"NotIn","values":["b"]}]"#,
             ])
+            let manual = pick(["", #""manualSelector":true,"selector":{\#(selector)},"#])
             return .post(
                 "/apis/batch/v1/namespaces/a/jobs",
-                #"{"metadata":{"generateName":"made-"\#(labels)},"#
-                    + #""spec":{"manualSelector":true,"selector":{\#(selector)},\#(template)}}"#)
+                #"{"metadata":{"generateName":"made-"\#(labels)},"spec":{\#(manual)\#(template)}}"#)
         }
     }
 }
