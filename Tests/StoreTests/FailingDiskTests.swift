@@ -15,17 +15,17 @@ final class FailingDisk: Disk {
     private let disk = PosixDisk()
     private let fault = Mutex(Fault.none)
     /// Who syncs while the disk stalls waits for it.
-    private let stall = Mutex<Stall?>(nil)
+    private let stall = Mutex<(marker: [UInt8]?, begun: Stall?)>((nil, nil))
 
     func fail(_ next: Fault) { fault.withLock { $0 = next } }
 
-    /// From now on, no sync ends.
-    func beginStall() { stall.withLock { $0 = $0 ?? Stall() } }
+    /// No sync ends once this text has been written. The sync of an earlier write still ends, whenever it begins.
+    func beginStall(at marker: String) { stall.withLock { $0.marker = Array(marker.utf8) } }
 
     func endStall() {
         stall.withLock { stall in
-            stall?.end()
-            stall = nil
+            stall.begun?.end()
+            stall = (nil, nil)
         }
     }
 
@@ -44,10 +44,16 @@ final class FailingDisk: Disk {
     func write(_ bytes: RawSpan, to descriptor: Int32, at offset: Int) throws(StoreError) {
         try check(.write, "write", code: 5)
         try disk.write(bytes, to: descriptor, at: offset)
+        stall.withLock { stall in
+            guard stall.begun == nil, let marker = stall.marker else { return }
+            // The bytes are copied within the closure.
+            let written = unsafe bytes.withUnsafeBytes { unsafe [UInt8]($0) }
+            if written.firstRange(of: marker) != nil { stall.begun = Stall() }
+        }
     }
     func sync(_ descriptor: Int32) throws(StoreError) {
         try check(.sync, "sync", code: 5)
-        stall.withLock { $0 }?.wait()
+        stall.withLock { $0.begun }?.wait()
         try disk.sync(descriptor)
     }
     func rename(_ path: String, to other: String) throws(StoreError) {

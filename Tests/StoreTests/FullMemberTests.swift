@@ -78,7 +78,7 @@ struct FailingMemberTests {
         while true {
             let leader = try await cluster.leader()
             let disk = disks[try place(of: leader, in: cluster)]
-            disk.beginStall()
+            disk.beginStall(at: key)
             do throws(StoreError) {
                 return (leader, disk, try await leader.put(.text(key), .text("1")))
             } catch {
