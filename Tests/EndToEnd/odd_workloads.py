@@ -5,18 +5,30 @@ function that counts its ready pods at the end of the round."""
 
 import itertools
 import random
-from collections.abc import Callable, Iterator
+import time
+from collections.abc import Callable, Generator, Iterator
 
 from waiting import eventually
 from workload_site import SIMULATED, Site
 
-Rounds = Iterator[Callable[[], int]]
+Counter = Callable[[], int]
+Rounds = Iterator[Counter]
+
+#: A Job that waits for a quota retries after about 15 and 31 seconds. On either control plane, a retry takes the room
+#: of pods that are being replaced at that moment. So that chance does not decide, workloads act between these seconds.
+QUIET_FROM, QUIET_UNTIL = 18, 27
 
 
 def rest(site: Site, rounds: int | None = None) -> Rounds:
     """Does nothing for some rounds, or for all that remain."""
     for _ in itertools.islice(itertools.count(), rounds):
         yield lambda: len(site.ready())
+
+
+def until(end: float, rounds: Rounds) -> Rounds:
+    """Begins no round after `end`, a time of the monotonic clock."""
+    while time.monotonic() < end:
+        yield next(rounds)
 
 
 def warm_pool(site: Site, chance: random.Random) -> Rounds:
@@ -120,14 +132,16 @@ def limit(site: Site, pods: int, resource: str = "pods") -> None:
     eventually(lambda: site.send("GET", site.path("resourcequotas", "team"))["status"]["used"])
 
 
-def let_job_wait(site: Site, chance: random.Random, ready: int) -> Rounds:
-    """A Job fills the quota, and wants more.
+def let_job_wait(site: Site, ready: int) -> Generator[Counter, None, float]:
+    """A Job fills the quota, and wants more. Ends when the quiet time of its backoff begins, and returns its end.
 
     Its pods are not counted: what else it gets in Kubernetes depends on when it happens to retry."""
     site.watched.wait_for_ready_pods(site.name, ready)
+    began = time.monotonic()
     start_job(site, "batch", parallelism=20, completions=20)
-    yield from rest(site, chance.randint(16, 20))
+    yield from until(began + QUIET_FROM, rest(site))
     assert 0 < len(site.ready("batch")) < 20, "the Job does not wait for the quota"
+    return began + QUIET_UNTIL
 
 
 def rollout_beside_job(site: Site, chance: random.Random, strategy: dict) -> Rounds:
@@ -135,7 +149,7 @@ def rollout_beside_job(site: Site, chance: random.Random, strategy: dict) -> Rou
     replicas = chance.randint(4, 8)
     limit(site, replicas + chance.randint(2, 4))
     site.deploy("deployments", replicas=replicas, strategy=strategy)
-    yield from let_job_wait(site, chance, replicas)
+    yield from let_job_wait(site, replicas)
     site.patch("deployments", "app", spec={"template": {"spec": {"containers": containers(10, "app:2")}}})
     yield from rest(site)
 
@@ -154,7 +168,7 @@ def resizing_beside_job(site: Site, chance: random.Random) -> Rounds:
     limit(site, 4 + chance.randint(1, 3), "cpu")
     template = site.template(annotations={"termination-delay": "3s"}, containers=containers(10))
     site.deploy("deployments", template, replicas=4, strategy={"type": "Recreate"})
-    yield from let_job_wait(site, chance, 4)
+    yield from let_job_wait(site, 4)
     cpu = chance.choice([5, 20])
     template = {"spec": {"containers": containers(cpu)}}
     site.patch("deployments", "app", spec={"replicas": 40 // cpu, "template": template})
@@ -166,7 +180,7 @@ def reinstallation_beside_job(site: Site, chance: random.Random) -> Rounds:
     resource, replicas = chance.choice(["deployments", "statefulsets"]), chance.randint(2, 4)
     limit(site, replicas + 2)
     site.deploy(resource, replicas=replicas)
-    yield from let_job_wait(site, chance, replicas)
+    yield from let_job_wait(site, replicas)
     site.send("DELETE", site.path(resource, "app"))
     yield from rest(site, chance.randint(1, 3))
     site.deploy(resource, replicas=replicas)
@@ -178,18 +192,19 @@ def workers_beside_job(site: Site, chance: random.Random) -> Rounds:
     workers = chance.randint(2, 4)
     limit(site, workers + 2, chance.choice(["pods", "cpu"]))
     start_job(site, "app", parallelism=workers)
-    yield from let_job_wait(site, chance, workers)
+    yield from let_job_wait(site, workers)
     site.send("DELETE", site.path("pods", site.ready()[0]))
     yield from rest(site)
 
 
 def short_tasks_beside_job(site: Site, chance: random.Random) -> Rounds:
-    """A Job starts task after task in a full quota."""
+    """A Job starts task after task in a full quota. The room that it loses meanwhile is missing in all later rounds."""
     workers = chance.randint(2, 3)
     limit(site, workers + 2, chance.choice(["pods", "cpu"]))
     start_job(site, "app", parallelism=workers, completions=1000)
-    yield from let_job_wait(site, chance, workers)
-    yield from finish_tasks(site, "app")
+    quiet_end = yield from let_job_wait(site, workers)
+    yield from until(quiet_end, finish_tasks(site, "app"))
+    yield from rest(site)
 
 
 def newcomer_beside_short_tasks(site: Site, chance: random.Random) -> Rounds:
