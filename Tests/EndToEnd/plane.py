@@ -30,6 +30,10 @@ ELECTION_TIMEOUT = "--election-timeout=2000"
 API_ONLY = ("--disable", "controllers,scheduler")
 UNVERIFIED = ssl._create_unverified_context()
 
+# With `user` or `preexec_fn`, Popen forks. gRPC would restart its threads in the child, and they abort it if they
+# run after Popen has closed their descriptors.
+os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
+
 
 def ordinary_user():
     """What makes Popen start a program as nobody, if the tests run as root: martlet needs no rights

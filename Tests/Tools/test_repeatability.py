@@ -59,6 +59,16 @@ def test_concurrent_processes_get_different_ports_below_the_ephemeral_range():
     assert len(ports) == 300 and max(ports) < 32768
 
 
+def test_grpc_starts_no_threads_in_a_child_that_becomes_a_server():
+    script = """
+import grpc, os, plane, subprocess
+with grpc.insecure_channel("127.0.0.1:0"):
+    subprocess.run(["true"], preexec_fn=lambda: os.write(1, b"%d" % len(os.listdir("/proc/self/task"))), check=True)
+"""
+    done = run(sys.executable, "-c", script, GRPC_ENABLE_FORK_SUPPORT="1", **HARNESS)
+    assert (done.returncode, done.stdout) == (0, "1"), done.stderr
+
+
 def test_a_timeout_shows_the_last_value_the_last_response_and_the_log(tmp_path):
     (tmp_path / "test_late.py").write_text("""
 import pytest
