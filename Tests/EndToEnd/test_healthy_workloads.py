@@ -140,7 +140,8 @@ def test_a_changed_limit_range_applies_while_pods_keep_ending(space):
 
 
 def test_a_warm_pool_is_no_loop(space):
-    space.workload("replicasets", "pool", template("pool", {"start-delay": "500ms"}), replicas=3)
+    # The delay counts from `startTime`, which has whole seconds, so a pod takes 0.5 to 1.5 seconds to start.
+    space.workload("replicasets", "pool", template("pool", {"start-delay": "1500ms"}), replicas=3)
     for _ in range(60):
         eventually(lambda: space.get("replicasets/pool", APPS)["status"]["readyReplicas"])
         name = eventually(lambda: space.ready("pool"))[0]["metadata"]["name"]
