@@ -19,7 +19,7 @@ struct CrashEnumerationTests {
     @Test func losesNothingThatWasAcknowledged() async throws {
         let trace = try await CrashTrace.record(operations: 500, seed: 1)
         var enumeration = CrashEnumeration(
-            trace.steps, try CrashedStore(trace, everyCut: 20, seed: 1), every: Self.every, seed: 1)
+            trace.steps, try CrashedStore(trace, everyCut: 10, seed: 1), every: Self.every, seed: 1)
         try await enumeration.run()
         let (figures, kinds) = (enumeration.figures, trace.kindsOfSteps)
         #expect(figures.problems == [])
@@ -32,9 +32,9 @@ struct CrashEnumerationTests {
         let trace = try await MemberTrace.record(seed: 1)
         let isInstalled = trace.isInstalled
         #expect(isInstalled)
-        var enumeration = CrashEnumeration(
-            trace.steps, try CrashedMember(trace, everyTogether: 10), every: (Self.every / 10 + 1) * Seeds.stride,
-            seed: 1)
+        // The trace's length depends on timing, and a short run can have fewer than ten restarts.
+        let member = try CrashedMember(trace, everyTogether: max(2, 10 / Seeds.stride))
+        var enumeration = CrashEnumeration(trace.steps, member, every: (Self.every / 10 + 1) * Seeds.stride, seed: 1)
         try await enumeration.run()
         let figures = enumeration.figures
         #expect(figures.problems == [])
