@@ -25,6 +25,12 @@ absent = absent
 [absent]
 activate = 1
 """
+# A preloaded library's destructor runs after the program's exit handlers, like a thread that has not ended yet.
+LATE_USE = """\
+#include <openssl/crypto.h>
+#include <stdio.h>
+__attribute__((destructor)) static void use(void) { puts(OPENSSL_init_crypto(0, NULL) ? "usable" : "freed"); }
+"""
 
 
 @pytest.mark.parametrize("text", [FIPS, MISSING_PROVIDER, "[broken\n"], ids=["fips", "provider", "broken"])
@@ -38,6 +44,15 @@ def test_the_hosts_openssl_configuration_is_ignored(text, tmp_path):
         text=True,
     )
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.debug  # A release has its own OpenSSL, which a library cannot call.
+@pytest.mark.parametrize("program", ["martlet-wire", "martlet-nodes"])
+def test_threads_can_use_openssl_while_a_program_exits(program, tmp_path):
+    library = tmp_path / "late.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, "-xc", "-"], input=LATE_USE, text=True, check=True)
+    output = subprocess.check_output([BIN / program, "--help"], env={**os.environ, "LD_PRELOAD": library}, text=True)
+    assert output.splitlines()[-1] == "usable"
 
 
 @pytest.mark.release
