@@ -35,6 +35,11 @@ def python(*arguments):
     return json.loads(done.stdout)
 
 
+def test_no_two_listeners_get_the_same_port():
+    ports = python("-c", "import server; print([server.free_port() for _ in range(1000)])")
+    assert len(set(ports)) == 1000
+
+
 @pytest.mark.release
 def test_all_requests_of_the_production_mix_succeed(tmp_path):
     assert python("-c", ONE_ROUND, (BIN / "martlet").absolute(), tmp_path) == 250

@@ -5,9 +5,13 @@ import os
 import socket
 import ssl
 import subprocess
+import sys
 import time
 
 from process import Process
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../Tests/EndToEnd"))
+from ports import free_ports
 
 TOKEN = "bench-token"
 START_SECONDS_MAX = 600
@@ -111,9 +115,7 @@ class KubeAPIServer(Server):
 
 
 def free_port():
-    with socket.socket() as one:
-        one.bind(("127.0.0.1", 0))
-        return one.getsockname()[1]
+    return free_ports(1)[0]
 
 
 def can_connect(port):
