@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-__attribute__((constructor)) static void load_no_openssl_configuration(void) {
+__attribute__((constructor)) static void initialize_openssl(void) {
     if (OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL) == 1) return;
     fputs("cannot initialize OpenSSL\n", stderr);
     _exit(1);

@@ -4,7 +4,7 @@ import Synchronization
 
 /// Ends the process.
 package enum ProcessEnd {
-    /// Flushes printed output and ends the process without exit handlers. OpenSSL's handler would free memory
+    /// Flushes printed output and ends the process without exit handlers. A handler might free memory
     /// that running threads use, and a thread could crash.
     package static func now(status: Int32) -> Never {
         WorkFile.current?.remove()
