@@ -13,15 +13,24 @@ public struct ClusterRoleAggregation: Controller {
     public init(_ context: ControllerContext) {
         loop = ControllerLoop(context)
         writer = Writer(context)
-        roles = context.informers.informer(RbacV1.ClusterRole.messageType)
+        roles = context.informers.informer(RbacV1.ClusterRole.messageType, .label)
         loop.reconciles(roles)
     }
 
     public func run() async {
         await loop.run { key throws(APIError) in
-            guard let role = roles.view(RbacV1.ClusterRole.self, key), role.aggregationRule != nil else { return nil }
-            let others = roles.objects().compactMap(RbacV1.ClusterRole.init)
-            try await writer.perform(try Self.writes(role, among: others))
+            guard let role = roles.view(RbacV1.ClusterRole.self, key), let rule = role.aggregationRule else {
+                return nil
+            }
+            let keys = Set(
+                rule.clusterRoleSelectors.map { SelectorKey("", selector: $0.matchLabels, in: .label, of: roles) })
+            var others: [String: RbacV1.ClusterRole] = [:]
+            for key in keys {
+                let found: [RbacV1.ClusterRole] = roles.views(RbacV1.ClusterRole.self, .label, key.text)
+                try Budget.require(steps: found.count)
+                for other in found { others[other.metadata.name] = other }
+            }
+            try await writer.perform(try Self.writes(role, among: Array(others.values)))
             return nil
         }
     }

@@ -60,7 +60,10 @@ public struct DisruptionController: Controller {
         let selector = try LabelSelector(checked: budget.spec.selector)
         let labels = SelectorKey(
             key.namespace, selector: budget.spec.selector?.matchLabels ?? [:], in: .label, of: pods)
-        try Budget.require(steps: selector.steps(toMatch: pods.count(.label, labels.text)))
+        // After this count, every pod with the label wakes the budget, whether it is selected or not.
+        if selector.steps(toMatch: 1) > 0 {
+            try Budget.require(steps: selector.steps(toMatch: pods.count(.label, labels.text)))
+        }
         let selected = pods.pods(labels) { selector.matches($0) }
         var observed = ObservedBudget(budget: budget, pods: selected, now: context.time.now)
         do throws(APIError) {
