@@ -158,9 +158,10 @@ targets += group(
         module("ByteText"),
         module("Encodings"),
         module("Saturating"),
+        module("VolumeMatching", uses: "Saturating"),
         module("Wire", uses: "CSchema CYAML Encodings Saturating"),
         module("KubernetesViews", uses: "Wire", unoptimized),
-        module("Kubernetes", uses: "KubernetesViews Wire"),
+        module("Kubernetes", uses: "KubernetesViews VolumeMatching Wire"),
         module("APIErrors", uses: "Kubernetes Wire"),
         module("SetupNodes", uses: "Kubernetes Wire"),
     ])
@@ -339,14 +340,14 @@ targets += group(
 targets += group(
     "Sources/Server/Scheduling",
     [
-        module("SchedulerEngine", uses: "Caching Crashes CSchedulerABI Saturating"),
+        module("SchedulerEngine", uses: "Caching Crashes CSchedulerABI Saturating VolumeMatching"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
         module("StrategyHost", uses: "Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
         module(
             "Scheduler",
             uses: """
                 APIClient APIErrors Caching CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI
-                Posix SchedulerEngine StrategyHost Threads Timeouts Transport Wire
+                Posix SchedulerEngine StrategyHost Threads Timeouts Transport VolumeMatching Wire
                 """),
         module(
             "Moves",
@@ -362,7 +363,7 @@ targets += group(
             "Controllers",
             uses: """
                 APIClient APIErrors Authentication Caching CEL Encodings Kubernetes Logging Monitoring PKI SetupNodes
-                Wire
+                VolumeMatching Wire
                 """),
         module(
             "Backups",
@@ -471,7 +472,7 @@ targets += group(
         module("FakeAPI", uses: "APIClient APIErrors Kubernetes Wire"),
         module("LogTape", uses: "Raft StoreCore"),
         module("RaftChecks", uses: "Raft", simulating),
-        module("SchedulerScript", uses: "CaseFiles SchedulerEngine StrategyHost"),
+        module("SchedulerScript", uses: "CaseFiles SchedulerEngine StrategyHost VolumeMatching"),
         module("SeededRandomness"),
         module("CrashPoints", uses: "Raft Replica SeededRandomness Store StoreCore"),
         module("StoreHistory", uses: "StoreCore"),
@@ -619,6 +620,7 @@ targets += group(
                 StrategyHost Waiting Wire
                 """),
         tests("SeededRandomness", uses: "SeededRandomness"),
+        tests("VolumeMatching", uses: "Saturating SeededRandomness VolumeMatching"),
         tests("Settle", uses: "APIClient APIErrors CaseFiles FakeAPI Kubernetes Settle Wire", data: ["Cases"]),
         tests("SetupFiles", uses: "Posix SetupFiles"),
         tests("SetupNetwork", uses: "Kubernetes SetupNetwork Wire"),

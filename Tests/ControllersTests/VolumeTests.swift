@@ -189,11 +189,18 @@ private struct VolumeScript {
     mutating func run() throws -> [String] {
         for _ in 0..<20 {
             var isDone = true
-            for claim in claims { if perform(try observed(claim).plan()) { isDone = false } }
+            for claim in claims { if perform(try plan(claim)) { isDone = false } }
             for volume in volumes { if perform(observed(volume).plan().writes) { isDone = false } }
             if isDone { return answer }
         }
         return answer + ["goes on for ever"]
+    }
+
+    private func plan(_ claim: CoreV1.PersistentVolumeClaim) throws -> [Write] {
+        var offers = VolumeOffers()
+        var other: ObjectKey?
+        for volume in volumes { other = offers.update(volume.metadata.name, volume) }
+        return try observed(claim).plan { offers.take($0, for: ObjectKey(of: claim.tree), others: &other) }
     }
 
     private func observed(_ claim: CoreV1.PersistentVolumeClaim) -> ObservedClaim {
@@ -201,7 +208,7 @@ private struct VolumeScript {
             claim: claim, storageClass: classes.first { $0.metadata.name == claim.storageClass },
             defaultClass: classes.defaultClass(marked: DefaultClassMark.storage)?.metadata.name,
             named: volumes.first { $0.metadata.name == claim.spec.volumeName }, volumes: volumes,
-            waitingPods: pods)
+            waitingPods: { [pods] in pods })
     }
 
     private func observed(_ volume: CoreV1.PersistentVolume) -> ObservedVolume {

@@ -404,6 +404,11 @@ struct PermissionTests {
     /// A claim that gets a volume and grows, and one that is made for a pod.
     private func useVolumes(_ api: RealAPI) async throws {
         _ = try await api.admin.create(
+            CoreV1.Node {
+                $0.metadata.name = "for-volumes"
+                $0.metadata.annotations = ["simulated.martlet.dev/node": "true"]
+            })
+        _ = try await api.admin.create(
             StorageV1.StorageClass {
                 $0.metadata.name = "standard"
                 $0.provisioner = HostPathProvisioner.name

@@ -17,19 +17,20 @@ import Testing
                 let cache = caches.current(
                     for: PodClass(PodClassKey(pod, RelevantLabels()), SchedulerProfile(), EvaluationCounter()), table)
                 let nodes = table.nodes.map { $0?.description }
-                #expect(nodes.indices.filter { !cache.agrees(with: nodes[$0], at: $0) } == [], "seed \(seed)")
+                let wrong = nodes.indices.filter { !cache.agrees(with: nodes[$0], at: $0, table) }
+                #expect(wrong == [], "seed \(seed)")
             }
         }
     }
 }
 
 extension DemandCache {
-    fileprivate func agrees(with node: NodeDescription?, at index: Int) -> Bool {
+    fileprivate func agrees(with node: NodeDescription?, at index: Int, _ table: borrowing NodeTable) -> Bool {
         guard let node else { return statuses[index] == FilterStatus.absent.rawValue && matchesAffinity?[index] != 1 }
         if let matchesAffinity, (matchesAffinity[index] == 1) != demand.matchesAffinity(of: node) { return false }
         guard preferences?[index] ?? 0 == demand.preference(for: node) else { return false }
         guard avoidedTaints?[index] ?? 0 == demand.avoidedTaintCount(of: node) else { return false }
-        return statuses[index] == demand.status(of: node, names: demand.nodeNames).rawValue
+        return statuses[index] == demand.status(of: node, names: demand.nodeNames, table).rawValue
     }
 }
 

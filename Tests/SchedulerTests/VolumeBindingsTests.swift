@@ -1,3 +1,4 @@
+import APIClient
 import Kubernetes
 import Testing
 import Wire
@@ -36,6 +37,7 @@ struct VolumeBindingsTests {
                 pods: pod.map { [.init(name: VolumeBindingsTests.pod, description: PodWithClaims($0))] } ?? [],
                 storage)
             last = changes.pods.last?.description
+            free = changes.freeVolumes.mapValues { $0 != nil }
             nodes = changes.nodes.map { "\($0.name) \($0.volumes.map { "\($0)" } ?? "nothing")" }
             return last?.demand
         }
@@ -43,6 +45,8 @@ struct VolumeBindingsTests {
         /// The pod after the last change.
         var last: PodDescription?
         var nodes: [String] = []
+        /// Whether the volumes of the last change are free.
+        var free: [String: Bool] = [:]
     }
 
     private func pod(isEphemeral: Bool = false) -> CoreV1.Pod {
@@ -159,15 +163,41 @@ struct VolumeBindingsTests {
         var world = World()
         let manual = storageClass(isDelayed: true, provisioner: "kubernetes.io/no-provisioner")
         world.apply(claim: claim(), storageClass: manual)
-        #expect(world.apply(pod: pod())?.volumes?.missing == [MissingVolume()], "there is none yet")
+        let missing = world.apply(pod: pod())?.volumes?.missing.first
+        #expect(missing?.request != nil && missing?.provisioning == nil)
         world.apply(volume: volume("v1", on: "n1"))
-        #expect(world.apply(volume: volume("v2", on: "n2"))?.volumes?.missing.first?.candidates.count == 2)
-        let placement = Placement(pod: Self.pod, uid: "u", node: "n2")
+        #expect(world.apply(volume: volume("v2", on: "n2")) == nil, "a free volume changes no pod")
+        #expect(world.free == ["v2": true])
+        let placement = Placement(pod: Self.pod, uid: "u", node: "n2", volumes: ["v2"])
         guard case .reserve(let volume, _)? = world.bindings.prepare(placement, on: node("n2"))?.first else {
             Issue.record("no volume is reserved")
             return
         }
         #expect(volume.metadata.name == "v2")
+    }
+
+    @Test("the scheduler assigns only the volumes of classes that wait, and follows a reservation")
+    func reservation() {
+        var world = World()
+        world.apply(volume: volume("v1", on: "n1"), storageClass: storageClass(isDelayed: false))
+        #expect(world.free == ["v1": false])
+        world.apply(pod: pod(), claim: claim(), storageClass: storageClass(isDelayed: true))
+        #expect(world.free == ["v1": true])
+        let reserved = volume("v1", on: "n1").reserved(for: claim(), CoreV1.ObjectReference(to: claim().tree))
+        let missing = world.apply(volume: reserved)?.volumes?.missing.first
+        #expect(world.free == ["v1": false])
+        #expect(missing?.candidates.map(\.name) == ["v1"] && missing?.request == nil && missing?.provisioning == nil)
+    }
+
+    @Test("a pod looks for another node if its claim gets a volume that its node does not reach")
+    func otherVolume() {
+        var world = World()
+        world.apply(
+            pod: pod(), claim: claim(), volume: volume("v1", on: "n1"), storageClass: storageClass(isDelayed: true))
+        let placement = Placement(pod: Self.pod, uid: "u", node: "n2")
+        _ = world.bindings.prepare(placement, on: node("n2"))
+        world.apply(claim: claim(volume: "v1", isBound: true))
+        #expect(world.bindings.removeFinished().failed == [placement])
     }
 
     @Test("a driver that reports its capacity is asked only near nodes where there is enough")

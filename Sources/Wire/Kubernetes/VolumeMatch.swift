@@ -1,3 +1,4 @@
+public import VolumeMatching
 public import Wire
 
 // Selects a volume for a claim. Controllers select for claims that are bound immediately, the scheduler for those
@@ -6,24 +7,17 @@ public import Wire
 extension CoreV1.PersistentVolumeClaim {
     public var requestedStorage: Quantity { spec.resources.requests["storage"] ?? .zero }
 
-    /// The volumes that the claim can be bound to: one that is reserved for it, otherwise the free ones of its class.
-    /// The smallest comes first. Volumes with access modes that the claim does not request come last.
-    ///
-    /// - Parameter takesFree: Whether volumes that are not reserved for the claim are included.
-    public func matches(
-        among volumes: [CoreV1.PersistentVolume], takesFree: Bool = true
-    ) throws(SelectorError) -> [CoreV1.PersistentVolume] {
-        let fitting = volumes.filter { $0.fits(self) }
-        let reserved = fitting.filter { $0.isFor(self) }
-        if !reserved.isEmpty || !takesFree { return reserved.sorted { $0.isBetter(than: $1) } }
-        let selector = try spec.selector.map { selector throws(SelectorError) in
-            try LabelSelector(object: selector.tree)
+    public var traits: VolumeTraits {
+        VolumeTraits(
+            storageClass: storageClass ?? "", attributesClass: spec.volumeAttributesClassName ?? "",
+            mode: spec.volumeMode ?? "Filesystem", accessModes: Set(spec.accessModes), bytes: requestedStorage.units)
+    }
+
+    /// The volumes that are reserved for the claim and fit it, the best first. The claim takes no free one then.
+    public func reserved(among volumes: [CoreV1.PersistentVolume]) -> [CoreV1.PersistentVolume] {
+        volumes.filter { $0.isFor(self) && !$0.metadata.isBeingDeleted && $0.traits.fits(traits) }.sorted {
+            $0.traits.rank == $1.traits.rank ? $0.metadata.name < $1.metadata.name : $0.traits.rank < $1.traits.rank
         }
-        return fitting.filter { volume in
-            volume.spec.claimRef == nil && volume.status.phase == "Available"
-                && volume.storageClass == storageClass ?? ""
-                && selector?.matches(volume.metadata.labels) ?? true
-        }.sorted { $0.isBetter(than: $1) }
     }
 
     /// Why the claim cannot be bound to the volume that it names; nil if it can.
@@ -31,40 +25,28 @@ extension CoreV1.PersistentVolumeClaim {
         if volume.metadata.isBeingDeleted {
             return "the volume is marked for deletion \"\(volume.metadata.name)\""
         }
-        if volume.capacity.compare(requestedStorage) < 0 { return "requested PV is too small" }
-        if volume.storageClass != storageClass ?? "" { return "storageClassName does not match" }
-        if !volume.hasAttributesClass(of: self) { return "volumeAttributesClassName does not match" }
-        if !volume.hasMode(of: self) { return "incompatible volumeMode" }
-        return volume.hasAccessModes(of: self) ? nil : "incompatible accessMode"
+        let (offer, request) = (volume.traits, traits)
+        if offer.bytes < request.bytes { return "requested PV is too small" }
+        if offer.storageClass != request.storageClass { return "storageClassName does not match" }
+        if offer.attributesClass != request.attributesClass { return "volumeAttributesClassName does not match" }
+        if offer.mode != request.mode { return "incompatible volumeMode" }
+        return offer.satisfies(request) ? nil : "incompatible accessMode"
     }
 }
 
 extension CoreV1.PersistentVolume {
     public var capacity: Quantity { spec.capacity["storage"] ?? .zero }
 
-    public func hasMode(of claim: CoreV1.PersistentVolumeClaim) -> Bool {
-        (spec.volumeMode ?? "Filesystem") == (claim.spec.volumeMode ?? "Filesystem")
+    public var traits: VolumeTraits {
+        VolumeTraits(
+            storageClass: storageClass, attributesClass: spec.volumeAttributesClassName ?? "",
+            mode: spec.volumeMode ?? "Filesystem", accessModes: Set(spec.accessModes), bytes: capacity.units)
     }
 
-    fileprivate func hasAccessModes(of claim: CoreV1.PersistentVolumeClaim) -> Bool {
-        Set(spec.accessModes).isSuperset(of: claim.spec.accessModes)
-    }
+    /// Whether any claim may take the volume.
+    public var isFree: Bool { spec.claimRef == nil && status.phase == "Available" && !metadata.isBeingDeleted }
 
-    fileprivate func hasAttributesClass(of claim: CoreV1.PersistentVolumeClaim) -> Bool {
-        (spec.volumeAttributesClassName ?? "") == (claim.spec.volumeAttributesClassName ?? "")
-    }
-
-    fileprivate func fits(_ claim: CoreV1.PersistentVolumeClaim) -> Bool {
-        !metadata.isBeingDeleted && capacity.compare(claim.requestedStorage) >= 0
-            && hasMode(of: claim) && hasAttributesClass(of: claim) && hasAccessModes(of: claim)
-    }
-
-    fileprivate func isBetter(than other: Self) -> Bool {
-        let modes = (Set(spec.accessModes).count, Set(other.spec.accessModes).count)
-        if modes.0 != modes.1 { return modes.0 < modes.1 }
-        let size = capacity.compare(other.capacity)
-        return size == 0 ? metadata.name < other.metadata.name : size < 0
-    }
+    public func hasMode(of claim: CoreV1.PersistentVolumeClaim) -> Bool { traits.mode == claim.traits.mode }
 
     /// The same volume, reserved for a claim by the cluster unless a user has reserved it.
     public func reserved(

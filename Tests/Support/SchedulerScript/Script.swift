@@ -1,6 +1,7 @@
 import CaseFiles
 import SchedulerEngine
 public import StrategyHost
+import VolumeMatching
 
 /// Executes a case's script on an engine and records the output.
 ///
@@ -14,6 +15,8 @@ public import StrategyHost
 ///         spread=SKEW/TOPOLOGY/TERM[/min-domains:2][/any-node][/tolerated-taints] prefers-spread=...
 ///         group=NAME waits-for=WORD volume=TERM|TERM volume-zone=VALUE,VALUE needs-volume=TERM|TERM makes-volume=TERM
 ///         makes-volume-near=TERM devices=A,B own-devices=A claims=A,B exclusive=A attaches=DRIVER/HANDLE disk=NAME feature=NAME]
+///         takes-volumes=BYTES,BYTES
+///     free-volume NAME [bytes=5 volume=TERM|TERM], remove free-volume NAME
 ///     volumes NODE [limit=DRIVER:2 attached=DRIVER/HANDLE]
 ///     namespace NAME [label=K:V], service NAMESPACE/NAME [label=K:V]
 ///     budget NAMESPACE/NAME allows=1 selects=TERM
@@ -61,6 +64,8 @@ public struct Script: ~Copyable {
         case "remove" where words[1] == "node": engine.remove(node: words[2])
         case "nominations": answers += nominations.sorted(by: <).map { "\($0.key) is nominated to '\($0.value)'" }
         case "volumes": engine.update(try Words(words).nodeVolumes(), ofNode: words[1])
+        case "free-volume": engine.update(freeVolume: try Words(words).freeVolume(), named: words[1])
+        case "remove" where words[1] == "free-volume": engine.update(freeVolume: nil, named: words[2])
         case "service":
             services[podName(words[1])] = Words(words).labels
             engine.update(service: podName(words[1]), selector: services[podName(words[1])])
@@ -336,6 +341,14 @@ struct Words {
         return budget
     }
 
+    func freeVolume() throws -> FreeVolume {
+        FreeVolume(traits: Self.traits(all("bytes").last ?? "0"), nodes: try terms("volume"))
+    }
+
+    private static func traits(_ bytes: some StringProtocol) -> VolumeTraits {
+        VolumeTraits(storageClass: "", bytes: SaturatingInt(Int(bytes) ?? 0))
+    }
+
     private func volumes() throws -> VolumeDemand? {
         var demand = VolumeDemand(present: try terms("volume").map { [$0] } ?? [])
         if let zones = all("volume-zone").last {
@@ -352,6 +365,11 @@ struct Words {
                 near.isEmpty && made == nil
                 ? nil : MissingVolume.Provisioning(nodes: made, capacity: near.isEmpty ? nil : near)
             demand.missing = [MissingVolume(candidates: candidates, provisioning: provisioning)]
+        }
+        for bytes in all("takes-volumes").flatMap({ $0.split(separator: ",") }) {
+            var missing = MissingVolume()
+            missing.request = MissingVolume.Request(traits: Self.traits(bytes))
+            demand.missing.append(missing)
         }
         return demand.isEmpty ? nil : demand
     }

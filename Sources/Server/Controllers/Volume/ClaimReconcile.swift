@@ -15,16 +15,19 @@ struct ObservedClaim: Sendable {
     var defaultClass: String?
     /// The volume that the claim names, if it exists.
     var named: CoreV1.PersistentVolume?
-    /// Free volumes of the claim's class, and volumes that are reserved for the claim.
+    /// The volumes that name the claim.
     var volumes: [CoreV1.PersistentVolume] = []
-    /// Pods without a node that use the claim.
-    var waitingPods: [String] = []
+    /// Returns the pods without a node that use the claim. Called only if the claim waits for one.
+    var waitingPods: @Sendable () -> [String] = { [] }
     /// False if claims only bind to existing volumes.
     var mayProvision: Bool = true
     /// Only for the built-in provisioner.
-    var place: HostPathProvisioner.Place = .anywhere
+    var place: HostPathProvisioner.Place = .simulated
 
-    func plan() throws(APIError) -> [Write] {
+    /// Returns a free volume for the claim. Called only if the claim needs one.
+    typealias FreeVolume = (VolumeOffers.Request) -> CoreV1.PersistentVolume?
+
+    func plan(freeVolume: FreeVolume) throws(APIError) -> [Write] {
         let annotations = CSIMigration.update(claim.metadata.annotations)
         if annotations != claim.metadata.annotations {
             var changed = claim
@@ -33,7 +36,7 @@ struct ObservedClaim: Sendable {
         }
         if claim.metadata.annotations[VolumeAnnotation.bindCompleted] != nil { return planBound() }
         guard !claim.metadata.isBeingDeleted else { return [] }
-        return claim.spec.volumeName.isEmpty ? try planUnbound() : planNamed()
+        return claim.spec.volumeName.isEmpty ? try planUnbound(freeVolume) : planNamed()
     }
 
     // MARK: Claims that had a volume
@@ -73,9 +76,10 @@ struct ObservedClaim: Sendable {
 
     // MARK: Claims that take any volume
 
-    private func planUnbound() throws(APIError) -> [Write] {
+    private func planUnbound(_ freeVolume: FreeVolume) throws(APIError) -> [Write] {
         let isDelayed = storageClass?.volumeBindingMode == "WaitForFirstConsumer"
-        if let volume = try match(takesFree: !isDelayed) { return bind(to: volume) }
+        if let volume = claim.reserved(among: volumes).first { return bind(to: volume) }
+        if !isDelayed, let volume = freeVolume(try VolumeOffers.Request(claim)) { return bind(to: volume) }
         if claim.storageClass == nil, let defaultClass {
             var changed = claim
             changed.spec.storageClassName = defaultClass
@@ -92,7 +96,8 @@ struct ObservedClaim: Sendable {
             return [warn("ProvisioningFailed", "storageclass.storage.k8s.io \"\(className)\" not found")]
         }
         if isDelayed, storageClass.provisioner == HostPathProvisioner.name,
-            HostPathProvisioner.refusal(claim, storageClass, place) != nil, try match(takesFree: true) != nil
+            HostPathProvisioner.refusal(claim, storageClass, place) != nil,
+            freeVolume(try VolumeOffers.Request(claim)) != nil
         {
             // The scheduler considers existing volumes only for a claim without a selected node.
             var changed = claim
@@ -102,18 +107,8 @@ struct ObservedClaim: Sendable {
         return provision(storageClass)
     }
 
-    private func match(takesFree: Bool) throws(APIError) -> CoreV1.PersistentVolume? {
-        if takesFree, let selector = claim.spec.selector {
-            try Budget.require(steps: volumes.count * (ObjectCodec.bytes(selector.tree).count / 16))
-        }
-        do throws(SelectorError) {
-            return try claim.matches(among: volumes, takesFree: takesFree).first
-        } catch {
-            throw APIError.noResponse("a selector that the API let pass: \(error)")
-        }
-    }
-
     private func announceDelay() -> Write {
+        let waitingPods: [String] = waitingPods()
         guard let first = waitingPods.first else {
             return announce("WaitForFirstConsumer", "waiting for first consumer to be created before binding")
         }

@@ -3,20 +3,19 @@ import Kubernetes
 import Wire
 
 /// Creates volumes without a storage system. On a real node, a volume is a ``VolumeDirectory``. Simulated nodes never
-/// read a volume, so theirs fit on every node.
+/// read a volume. Theirs has a path that does not exist, so a real node refuses to mount it instead of using an empty directory.
 public enum HostPathProvisioner {
     /// The provisioner name in storage classes that use this provisioner.
     public static let name = "martlet.dev/host-path"
-    private static let simulatedDirectory: String = "/var/lib/martlet/volumes"
+    private static let simulatedDirectory: String = "/volumes-only-for-simulated-nodes"
 
     /// Where a new volume goes.
     enum Place: Sendable {
-        /// The cluster's nodes are simulated, or it has none.
-        case anywhere
+        case simulated
         case node(CoreV1.Node)
         /// The scheduler has selected a node that does not exist.
         case missingNode(String)
-        /// The class allows no node.
+        /// The cluster has no node that the class allows.
         case nowhere
     }
 
@@ -46,7 +45,11 @@ public enum HostPathProvisioner {
     static func refusal(
         _ claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass, _ place: Place
     ) -> String? {
-        if case .nowhere = place { return "no node matches the allowedTopologies of the StorageClass" }
+        if case .nowhere = place {
+            return storageClass.allowedTopologies.isEmpty
+                ? "the volume is a directory on a node, and the cluster has no node yet"
+                : "no node matches the allowedTopologies of the StorageClass"
+        }
         if case .node = place, let refusal = refusalOfDirectory(claim) { return refusal }
         if claim.spec.dataSource != nil || claim.spec.dataSourceRef != nil {
             return "plugin \"\(name)\" is not a CSI plugin. Only CSI plugin can provision a claim with a datasource"
@@ -95,7 +98,7 @@ public enum HostPathProvisioner {
             if case .node(let node) = place { return VolumeDirectory.assign(to: &$0, on: node) }
             $0.spec.persistentVolumeSource.hostPath = CoreV1.HostPathVolumeSource {
                 $0.path = "\(simulatedDirectory)/\(name)"
-                $0.type = "DirectoryOrCreate"
+                $0.type = "Directory"
             }
         }
     }

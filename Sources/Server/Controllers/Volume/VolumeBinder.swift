@@ -1,12 +1,13 @@
 import APIClient
 import APIErrors
 import Kubernetes
+import Synchronization
 import Wire
 
 /// Binds persistent volume claims to volumes, requests missing volumes, and reclaims released ones.
 ///
 /// Claims and volumes share one queue; the keys of volumes have no namespace.
-public struct VolumeBinder: Controller {
+public final class VolumeBinder: Controller {
     public static let name = "persistentvolume-controller"
     public static let account = "persistent-volume-binder"
 
@@ -20,15 +21,18 @@ public struct VolumeBinder: Controller {
     private let nodes: Informer
     /// Since when a claim has waited for its directory, or a volume's pod has been failed.
     private let waits: TimerTable
+    private let offers: Mutex<VolumeOffers> = Mutex(VolumeOffers())
 
-    private static let simulatedNode: ObjectIndex = ObjectIndex(
-        "simulated-node", reading: ObjectFields("metadata.annotations", of: CoreV1.Node.messageType)
-    ) { CoreV1.Node($0)?.isSimulated == true ? [""] : [] }
+    /// Nodes by whether they are simulated.
+    private static let nodeSort: ObjectIndex = ObjectIndex(
+        "node-sort", reading: ObjectFields("metadata.annotations", of: CoreV1.Node.messageType)
+    ) { [CoreV1.Node($0)?.isSimulated == true ? "simulated" : "real"] }
 
-    /// Volumes without a claim, by the name of their class.
-    private static let freeVolume = ObjectIndex("free-volume") { object in
-        guard let volume = CoreV1.PersistentVolume(object), volume.spec.claimRef == nil else { return [] }
-        return [volume.storageClass]
+    /// Pods that wait for a node, by their claims.
+    private static let waitingPod: ObjectIndex = ObjectIndex("pod-by-claim", only: .podsWithStorage) { object in
+        guard let pod = CoreV1.Pod(object), pod.spec.nodeName.isEmpty, !pod.hasEnded else { return [] }
+        return pod.spec.volumes.compactMap { $0.claimName(inPod: pod.metadata.name) }
+            .map { ObjectKey(namespace: pod.metadata.namespace, name: $0).description }
     }
 
     /// Volumes by the claim that they name.
@@ -42,32 +46,45 @@ public struct VolumeBinder: Controller {
         loop = ControllerLoop(context)
         writer = Writer(context)
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType)
-        volumes = context.informers.informer(
-            CoreV1.PersistentVolume.messageType, Self.freeVolume, Self.claimedVolume)
+        volumes = context.informers.informer(CoreV1.PersistentVolume.messageType, Self.claimedVolume)
         classes = context.informers.informer(StorageV1.StorageClass.messageType)
-        pods = context.informers.informer(CoreV1.Pod.messageType, .namespace)
-        nodes = context.informers.informer(CoreV1.Node.messageType, Self.simulatedNode)
+        pods = context.informers.informer(CoreV1.Pod.messageType, Self.waitingPod, VolumeDirectory.workingPods)
+        nodes = context.informers.informer(CoreV1.Node.messageType, Self.nodeSort)
         waits = loop.timers("volumes")
         loop.reconciles(claims).reconciles(volumes)
         loop.ignoresUpdates(of: CoreV1.Node.self) {
             $0.isSimulated == $1.isSimulated && $0.metadata.labels == $1.metadata.labels
         }
-        loop.watches(pods, only: .podsWithStorage) { change in
-            // A claim's event names the pods that it waits for.
-            guard change.old == nil, let pod = CoreV1.Pod(change.object), pod.spec.nodeName.isEmpty else { return [] }
-            return pod.spec.volumes.compactMap { $0.claimName(inPod: pod.metadata.name) }
-                .map { ObjectKey(namespace: change.key.namespace, name: $0) }
+        loop.ignoresUpdates(of: CoreV1.Pod.self) {
+            $0.spec.nodeName.isEmpty && $1.spec.nodeName.isEmpty && $0.status.phase == $1.status.phase
+                && $0.metadata.uid == $1.metadata.uid && $0.metadata.isBeingDeleted == $1.metadata.isBeingDeleted
         }
+        loop.watches(volumes) { [weak self] change in self?.follow(volume: change.key).map { [$0] } ?? [] }
     }
 
     public func run() async {
-        await loop.run { key throws(APIError) in
-            let decision = key.namespace.isEmpty ? try await planVolume(key) : try await planClaim(key)
+        await loop.run { [self] key throws(APIError) in
+            guard !key.namespace.isEmpty else { return try await writer.perform(try await planVolume(key)) }
+            var isWaiting: Bool = false
+            defer { if !isWaiting { offers.withLock { $0.release(key) }.map(loop.add) } }
+            let decision: Decision = try planClaim(key) { request in
+                var other: ObjectKey?
+                let volume: CoreV1.PersistentVolume? = offers.withLock { $0.take(request, for: key, others: &other) }
+                isWaiting = volume == nil
+                other.map(loop.add)
+                return volume
+            }
             return try await writer.perform(decision)
         }
     }
 
-    private func planClaim(_ key: ObjectKey) async throws(APIError) -> Decision {
+    /// Returns the claim that a changed volume is offered to.
+    private func follow(volume key: ObjectKey) -> ObjectKey? {
+        // The newest state is read under the lock, because handlers can get an older one later.
+        offers.withLock { $0.update(key.name, volumes.view(CoreV1.PersistentVolume.self, key)) }
+    }
+
+    private func planClaim(_ key: ObjectKey, freeVolume: ObservedClaim.FreeVolume) throws(APIError) -> Decision {
         guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else {
             waits[key] = [:]
             return Decision()
@@ -84,7 +101,7 @@ public struct VolumeBinder: Controller {
                 return Decision(requeueAfter: VolumeDirectory.bindingDelayMax - waited)
             }
             observed.storageClass = storageClass(className)
-            observed.volumes = volumes.views(CoreV1.PersistentVolume.self, Self.freeVolume, className) + reserved
+            observed.volumes = reserved
             if let found = observed.storageClass, found.provisioner == HostPathProvisioner.name {
                 observed.place = place(of: claim, found)
             }
@@ -93,27 +110,30 @@ public struct VolumeBinder: Controller {
                     classes.objects().compactMap { StorageV1.StorageClass($0) }
                     .defaultClass(marked: DefaultClassMark.storage)?.metadata.name
             }
-            if observed.storageClass?.volumeBindingMode == "WaitForFirstConsumer" {
-                observed.waitingPods = try await waitingPods(claim)
+            observed.waitingPods = { [pods] in
+                pods.objects(Self.waitingPod, key.description).map(\.objectMeta.name).sorted()
             }
         } else {
             observed.named = volumes.view(
                 CoreV1.PersistentVolume.self, ObjectKey(name: claim.spec.volumeName))
         }
-        return Decision(writes: try observed.plan())
+        return Decision(writes: try observed.plan(freeVolume: freeVolume))
     }
 
     private func place(
         of claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass
     ) -> HostPathProvisioner.Place {
-        let selected: String? = claim.metadata.annotation(VolumeAnnotation.selectedNode)
-        if let node = selected.flatMap({ nodes.view(CoreV1.Node.self, ObjectKey(name: $0)) }) {
-            return node.isSimulated ? .anywhere : .node(node)
+        if let selected = claim.metadata.annotation(VolumeAnnotation.selectedNode) {
+            guard let node = nodes.view(CoreV1.Node.self, ObjectKey(name: selected)) else {
+                return .missingNode(selected)
+            }
+            return node.isSimulated ? .simulated : .node(node)
         }
-        if selected == nil, storageClass.volumeBindingMode == "WaitForFirstConsumer" { return .anywhere }
-        guard !nodes.hasValues(Self.simulatedNode), nodes.count > 0 else { return .anywhere }
-        if let selected { return .missingNode(selected) }
-        return HostPathProvisioner.place(claim, storageClass, among: nodes.objects().compactMap { CoreV1.Node($0) })
+        guard storageClass.volumeBindingMode != "WaitForFirstConsumer" else { return .nowhere }
+        let real: [CoreV1.Node] = nodes.views(CoreV1.Node.self, Self.nodeSort, "real")
+        // Tests create Nodes that have no kubelet.
+        if nodes.count(Self.nodeSort, "simulated") > 0, !real.contains(where: \.isReady) { return .simulated }
+        return HostPathProvisioner.place(claim, storageClass, among: real)
     }
 
     private func storageClass(_ name: String) -> StorageV1.StorageClass? {
@@ -127,20 +147,6 @@ public struct VolumeBinder: Controller {
             found?.parameters = [:]
         }
         return found
-    }
-
-    /// Pods that use a claim and have no node yet.
-    private func waitingPods(
-        _ claim: CoreV1.PersistentVolumeClaim
-    ) async throws(APIError) -> [String] {
-        let pods = try await context.client.list(
-            CoreV1.Pod.self, namespace: claim.metadata.namespace, Selection(fields: "spec.nodeName="))
-        return pods.filter { pod in
-            !pod.hasEnded
-                && pod.spec.volumes.contains { volume in
-                    volume.claimName(inPod: pod.metadata.name) == claim.metadata.name
-                }
-        }.map(\.metadata.name).sorted()
     }
 
     private func planVolume(_ key: ObjectKey) async throws(APIError) -> Decision {
@@ -172,11 +178,7 @@ public struct VolumeBinder: Controller {
             directory: directory, node: node.map { $0.isSimulated ? .simulated : .real } ?? .missing,
             pod: pod, failedFor: failedFor,
             hasDiskPressure: node?.status.conditions.isTrue("DiskPressure") == true,
-            podsOnNode: { [pods] in
-                pods.objects(.namespace, directory.podKey.namespace) {
-                    CoreV1.Pod($0).map(directory.isWorkingOnNode) == true
-                }.count
-            })
+            podsOnNode: { [pods] in pods.count(VolumeDirectory.workingPods, directory.node) })
     }
 
     /// The claim that a volume refers to, if its uid still matches.

@@ -65,9 +65,13 @@ struct VolumeDirectory: Sendable {
             && pod.metadata.ownerReferences.contains { $0.uid == volume.metadata.uid }
     }
 
-    /// Whether it is the pod of any directory of this node, and has not ended.
-    func isWorkingOnNode(_ pod: CoreV1.Pod) -> Bool {
-        pod.metadata.label(Self.taskLabel) != nil && pod.spec.nodeName == node && !pod.hasEnded
+    /// The pods of directories that have not ended, by their node.
+    static let workingPods: ObjectIndex = ObjectIndex(
+        "directory-pod",
+        reading: ObjectFields("metadata.labels", "spec.nodeName", "status.phase", of: CoreV1.Pod.messageType)
+    ) { object in
+        guard let pod = CoreV1.Pod(object), pod.metadata.namespace == "kube-system" else { return [] }
+        return pod.metadata.label(taskLabel) != nil && !pod.hasEnded ? [pod.spec.nodeName] : []
     }
 
     /// - Parameter isCritical: Lets it start while the disk is full, but also evict a pod if the node has too many.

@@ -35,11 +35,12 @@ extension NodeSurvey {
         return findings + [Finding(.note, "not checked, because they cannot be listed: \(Self.list(unread))")]
     }
 
-    /// Names the volumes that the built-in provisioner has made for simulated nodes, or before it knew real ones.
+    /// Names the volumes that an earlier version of the built-in provisioner has tied to no node.
     var volumeFindings: [Finding] {
         let untied: [String] = volumes.filter { volume in
             volume.annotation("pv.kubernetes.io/provisioned-by") == "martlet.dev/host-path"
                 && volume.field("spec").field("hostPath") != .null
+                && volume.field("spec").field("hostPath").text("type") != "Directory"
                 && volume.field("spec").field("nodeAffinity") == .null
         }.map { volume in
             let claim: Value = volume.field("spec").field("claimRef")

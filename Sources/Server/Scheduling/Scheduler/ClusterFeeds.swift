@@ -101,7 +101,8 @@ struct ClusterFeeds: Sendable {
     func drain(_ volumes: inout VolumeBindings) -> EngineDriver.Input {
         let changes = volumes.apply(pods: pods.drain(), storage.drain())
         return EngineDriver.Input(
-            nodes: nodes.drain(), nodeVolumes: changes.nodes, namespaces: namespaces.drain(),
+            nodes: nodes.drain(), nodeVolumes: changes.nodes, freeVolumes: changes.freeVolumes,
+            namespaces: namespaces.drain(),
             services: services.drain(), budgets: budgets.drain(), podGroups: podGroups?.drain() ?? [],
             devices: devices.drain(), pods: changes.pods, policies: policies.drain())
     }
@@ -116,6 +117,7 @@ extension SchedulerEngine {
     /// Applies the changes of objects.
     mutating func apply(_ input: EngineDriver.Input, now: Duration) {
         for node in input.nodeVolumes { update(node.volumes, ofNode: node.name) }
+        for (name, volume) in input.freeVolumes { update(freeVolume: volume, named: name) }
         for node in input.nodes {
             Activity.run(kind: "Node", namespace: "", name: node.name) {
                 if let description = node.description { upsert(description) } else { remove(node: node.name) }

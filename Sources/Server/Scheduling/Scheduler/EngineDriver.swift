@@ -23,6 +23,7 @@ final class EngineDriver {
         var failedDeallocations: [Preemption.Pod] = []
         var nodes: [NodeUpdates.Update] = []
         var nodeVolumes: [(name: String, volumes: NodeVolumes?)] = []
+        var freeVolumes: [String: FreeVolume?] = [:]
         var namespaces: [NamespaceUpdates.Update] = []
         var services: [ServiceUpdates.Update] = []
         var budgets: [BudgetUpdates.Update] = []

@@ -7,6 +7,8 @@ public struct Placement: Equatable, Sendable {
     public var node: String
     /// Its claims for devices.
     public var claims: [PlacedClaim] = []
+    /// The volume for each of ``VolumeDemand/missing``; nil for one that must be made.
+    public var volumes: [String?] = []
     public var schedulerName = SchedulerProfile.defaultName
     /// Number of attempts to find a node, this one included.
     public var attempts = 1
@@ -204,6 +206,7 @@ extension SchedulerEngine {
         let pod = entry.description
         return Placement(
             pod: pod.name, uid: pod.uid, node: entry.assumedNode ?? "", claims: entry.placedClaims,
+            volumes: entry.placedVolumes,
             schedulerName: pod.schedulerName, attempts: entry.attempts, waitingSince: entry.waitingSince ?? .zero)
     }
 
@@ -214,7 +217,7 @@ extension SchedulerEngine {
             podClass.key.devices == nil, podClass.rules.excludeNothing, nominations.isEmpty,
             !(strategy.narrows && isUpToStrategy(podClass)),
             interPod.terms(against: podClass).isEmpty,
-            podClass.key.demand.status(of: description, names: names) == .feasible,
+            podClass.key.demand.status(of: description, names: names, table) == .feasible,
             table.status(NodeTrial(node), for: podClass) == .feasible
         else { return nil }
         return node

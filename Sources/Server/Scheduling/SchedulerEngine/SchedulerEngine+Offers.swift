@@ -75,7 +75,7 @@ extension SchedulerEngine {
 
     func fittingTrial(of podClass: PodClass, on node: Int, mayPreempt: Bool) -> NodeTrial? {
         guard let description = table.nodes[node]?.description,
-            podClass.key.demand.status(of: description, names: podClass.nodeNames) == .feasible
+            podClass.key.demand.status(of: description, names: podClass.nodeNames, table) == .feasible
         else { return nil }
         var trial = NodeTrial(node)
         if mayPreempt {

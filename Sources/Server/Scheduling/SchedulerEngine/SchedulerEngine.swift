@@ -147,6 +147,11 @@ extension SchedulerEngine {
     ///
     /// - Parameter volumes: nil if nothing is known any more.
     public mutating func update(_ volumes: NodeVolumes?, ofNode name: String) { table.update(volumes, ofNode: name) }
+
+    /// - Parameter volume: nil if it is no longer free.
+    public mutating func update(freeVolume volume: FreeVolume?, named name: String) {
+        table.update(volume, named: name)
+    }
 }
 
 // MARK: - Namespaces, services and budgets

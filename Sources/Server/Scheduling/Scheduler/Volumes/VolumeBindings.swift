@@ -1,5 +1,6 @@
 import Kubernetes
 import SchedulerEngine
+import VolumeMatching
 import Wire
 
 /// Records the claims of pods, their requirements for nodes, and the pods that have a node but still wait for their
@@ -17,6 +18,7 @@ struct VolumeBindings: Sendable {
 
     private struct Waiting {
         var placement: Placement
+        var node: NodeDescription?
         /// Claims that had the node's annotation. If it is removed, provisioning on this node has failed.
         var selected: Set<ClaimName> = []
     }
@@ -24,18 +26,22 @@ struct VolumeBindings: Sendable {
     /// Pods that use claims.
     private var pods: [PodName: PodWithClaims] = [:]
     private var users: [ClaimName: Set<PodName>] = [:]
-    /// Pods whose node depends on free volumes.
+    /// Pods whose node depends on the capacity of drivers.
     private var podsWithUnboundClaims: Set<PodName> = []
     private var claims: [ClaimName: ClaimDescription] = [:]
     private var volumes: [String: VolumeDescription] = [:]
-    /// Volumes without a claim.
-    private var freeVolumes: Set<String> = []
+    /// Volumes that are not bound yet, by the claim that they name.
+    private var reservations: [ClaimName: Set<String>] = [:]
     private var classes: [String: StorageClassDescription] = [:]
     /// CSI drivers that report their capacity.
     private var reportingDrivers: Set<String> = []
     private var capacities: [ClaimName: CapacityDescription] = [:]
+    /// The results of ``capacity(_:for:)`` since the last update.
+    private var nodesWithCapacity: [VolumeTraits: [EngineSelector]] = [:]
     private var nodes = NodeVolumeTable()
     private var waiting: [PodName: Waiting] = [:]
+    /// The waiting pods that ``removeFinished()`` has to look at.
+    private var unchecked: Set<PodName> = []
 
     // MARK: Updates
 
@@ -44,6 +50,7 @@ struct VolumeBindings: Sendable {
         /// Includes the pods whose volume requirements may have changed.
         var pods: [PodUpdates.Update] = []
         var nodes: [(name: String, volumes: NodeVolumes?)] = []
+        var freeVolumes: [String: FreeVolume?] = [:]
     }
 
     mutating func apply(
@@ -65,11 +72,13 @@ struct VolumeBindings: Sendable {
             }
         }
         for update in storage.capacities { capacities[update.name] = update.description }
+        nodesWithCapacity = [:]
         if !storage.drivers.isEmpty || !storage.capacities.isEmpty { affected.formUnion(podsWithUnboundClaims) }
         var updates: [PodUpdates.Update] = []
         updates.reserveCapacity(podUpdates.count + affected.count)
         for update in podUpdates {
             put(update)
+            if waiting[update.name] != nil { unchecked.insert(update.name) }
             if pods[update.name] == nil {
                 updates.append(.init(name: update.name, description: update.description?.pod))
             } else {
@@ -78,10 +87,23 @@ struct VolumeBindings: Sendable {
         }
         for name in affected {
             guard let pod = pods[name] else { continue }
+            if waiting[name] != nil { unchecked.insert(name) }
             updates.append(.init(name: name, description: described(pod)))
         }
         let changed = nodes.apply(storage).map { ($0, nodes.volumes(of: $0, volumes)) }
-        return Changes(pods: updates, nodes: changed)
+        let names: [String] =
+            storage.classes.isEmpty ? storage.volumes.map(\.name) : storage.volumes.map(\.name) + volumes.keys
+        let free: [String: FreeVolume?] = Dictionary(names.map { ($0, freeVolume($0)) }) { first, _ in first }
+        return Changes(pods: updates, nodes: changed, freeVolumes: free)
+    }
+
+    /// Returns nil for the volumes that the scheduler does not assign.
+    private func freeVolume(_ name: String) -> FreeVolume? {
+        guard let volume = volumes[name]?.unbound, volume.isFree, classes[volume.storageClass]?.isDelayed == true else {
+            return nil
+        }
+        return FreeVolume(
+            traits: volume.traits, labels: Labels(byKey: volume.metadata.labels), nodes: volumes[name]?.nodes)
     }
 
     private mutating func apply(
@@ -89,11 +111,15 @@ struct VolumeBindings: Sendable {
     ) -> Set<PodName> {
         let old = volumes[update.name]
         volumes[update.name] = update.description
-        let isFree = update.description?.unbound != nil
-        if isFree { freeVolumes.insert(update.name) } else { freeVolumes.remove(update.name) }
+        if let claim = old?.claim {
+            reservations[claim]?.remove(update.name)
+            if reservations[claim]?.isEmpty == true { reservations[claim] = nil }
+        }
+        if let claim = update.description?.claim, update.description?.unbound != nil {
+            reservations[claim, default: []].insert(update.name)
+        }
         let owners = [old?.claim, update.description?.claim].compactMap { $0 }
-        let affected = owners.reduce(into: Set<PodName>()) { $0.formUnion(users[$1] ?? []) }
-        return isFree || old?.unbound != nil ? affected.union(podsWithUnboundClaims) : affected
+        return owners.reduce(into: Set<PodName>()) { $0.formUnion(users[$1] ?? []) }
     }
 
     private mutating func put(_ update: PendingUpdates<PodName, PodWithClaims>.Update) {
@@ -142,17 +168,13 @@ struct VolumeBindings: Sendable {
             return description
         }
         var demand = VolumeDemand()
-        var unbound: [(claim: CoreV1.PersistentVolumeClaim, selectedNode: String?)] = []
-        for claim in pod.claims.compactMap({ claims[name.claim($0)] }) {
-            if let object = claim.unbound {
-                podsWithUnboundClaims.insert(name)
-                unbound.append((object, claim.selectedNode))
-            } else if let volume = volumes[claim.volumeName] {
-                if let nodes = volume.nodes { demand.present.append(nodes) }
-                demand.zones += volume.zones
-            }
+        for claim in pod.claims.compactMap({ claims[name.claim($0)] }) where claim.unbound == nil {
+            guard let volume = volumes[claim.volumeName] else { continue }
+            if let nodes = volume.nodes { demand.present.append(nodes) }
+            demand.zones += volume.zones
         }
-        demand.missing = unbound.sorted { $0.claim.isSmaller(than: $1.claim) }.map { missing($0, selectedNode: $1) }
+        demand.missing = unboundClaims(of: pod).map { missing($0) }
+        if !demand.missing.isEmpty { podsWithUnboundClaims.insert(name) }
         if !demand.isEmpty { description.demand.volumes = demand }
         return description
     }
@@ -192,35 +214,42 @@ struct VolumeBindings: Sendable {
         classes[claim.storageClass ?? ""]
     }
 
-    private func missing(_ claim: CoreV1.PersistentVolumeClaim, selectedNode: String?) -> MissingVolume {
-        let found = matches(claim)
+    /// Each claim once, the smallest first.
+    private func unboundClaims(of pod: PodWithClaims) -> [CoreV1.PersistentVolumeClaim] {
+        Set(pod.claims.map(pod.pod.name.claim)).compactMap { claims[$0]?.unbound }.sorted {
+            ($0.requestedStorage.units, $0.metadata.name) < ($1.requestedStorage.units, $1.metadata.name)
+        }
+    }
+
+    private mutating func missing(_ claim: CoreV1.PersistentVolumeClaim) -> MissingVolume {
+        let names: Set<String> =
+            reservations[ClaimName(namespace: claim.metadata.namespace, name: claim.metadata.name)] ?? []
         var missing = MissingVolume(
-            selectedNode: selectedNode,
-            candidates: found.map {
+            selectedNode: claim.metadata.annotation(VolumeAnnotation.selectedNode),
+            candidates: claim.reserved(among: names.compactMap { volumes[$0]?.unbound }).map {
                 MissingVolume.Candidate(name: $0.metadata.name, nodes: volumes[$0.metadata.name]?.nodes)
             })
-        let isReserved = found.first?.isFor(claim) ?? false
-        if !isReserved, let storageClass = storageClass(of: claim), let provisioner = storageClass.provisioner {
+        guard missing.candidates.isEmpty else { return missing }
+        let selector = EngineSelector(claim.spec.selector.map { requirements(of: $0) } ?? [])
+        missing.request = MissingVolume.Request(traits: claim.traits, selector: selector)
+        if let storageClass = storageClass(of: claim), let provisioner = storageClass.provisioner {
             missing.provisioning = MissingVolume.Provisioning(
-                nodes: storageClass.nodes, capacity: capacity(provisioner, for: claim))
+                nodes: storageClass.nodes, capacity: capacity(provisioner, for: claim.traits))
         }
         return missing
     }
 
     /// The nodes near which a driver has enough storage for a claim; nil if it does not report its capacity.
-    private func capacity(
-        _ driver: String, for claim: CoreV1.PersistentVolumeClaim
-    ) -> [EngineSelector]? {
+    private mutating func capacity(_ driver: String, for request: VolumeTraits) -> [EngineSelector]? {
         guard reportingDrivers.contains(driver) else { return nil }
-        let bytes: SaturatingInt = claim.requestedStorage.units
-        return capacities.sorted { "\($0.key)" < "\($1.key)" }.compactMap { _, capacity in
-            capacity.storageClass == claim.storageClass ?? "" && capacity.volumeBytesMax >= bytes ? capacity.nodes : nil
-        }
-    }
-
-    private func matches(_ claim: CoreV1.PersistentVolumeClaim) -> [CoreV1.PersistentVolume] {
-        let free = freeVolumes.compactMap { volumes[$0]?.unbound }
-        do throws(SelectorError) { return try claim.matches(among: free) } catch { return [] }
+        if let known = nodesWithCapacity[request] { return known }
+        let found: [EngineSelector] =
+            capacities.filter {
+                $0.value.storageClass == request.storageClass && $0.value.volumeBytesMax >= request.bytes
+            }
+            .sorted { ($0.key.namespace, $0.key.name) < ($1.key.namespace, $1.key.name) }.compactMap(\.value.nodes)
+        nodesWithCapacity[request] = found
+        return found
     }
 
     // MARK: Pods that have a node
@@ -230,16 +259,13 @@ struct VolumeBindings: Sendable {
     /// The pod then waits until ``removeFinished()`` returns it.
     mutating func prepare(_ placement: Placement, on node: NodeDescription?) -> [Step]? {
         guard let pod = pods[placement.pod] else { return nil }
-        let unbound = pod.claims.compactMap { claims[placement.pod.claim($0)] }.filter { $0.unbound != nil }
+        let unbound: [CoreV1.PersistentVolumeClaim] = unboundClaims(of: pod)
         guard !unbound.isEmpty else { return nil }
-        waiting[placement.pod] = Waiting(placement: placement)
-        let unselected = unbound.filter { $0.selectedNode == nil }.compactMap(\.unbound)
-            .sorted { $0.isSmaller(than: $1) }
-        // The node was found feasible, so there is a plan unless a volume was taken since.
-        let demand = VolumeDemand(missing: unselected.map { missing($0, selectedNode: nil) })
-        var plan = [String?](repeating: nil, count: unselected.count)
-        if let node, case .success(let found) = demand.plan(on: node) { plan = found }
-        return zip(unselected, plan).map { claim, name -> Step in
+        waiting[placement.pod] = Waiting(placement: placement, node: node)
+        unchecked.insert(placement.pod)
+        return unbound.enumerated().compactMap { number, claim -> Step? in
+            guard claim.metadata.annotation(VolumeAnnotation.selectedNode) == nil else { return nil }
+            let name: String? = placement.volumes.indices.contains(number) ? placement.volumes[number] : nil
             guard let name, let volume = volumes[name]?.unbound else { return .select(node: placement.node, claim) }
             return .reserve(volume, claim)
         }
@@ -254,8 +280,8 @@ struct VolumeBindings: Sendable {
     /// their node.
     mutating func removeFinished() -> (ready: [Placement], failed: [Placement]) {
         var (ready, failed): ([Placement], [Placement]) = ([], [])
-        for (name, entry) in waiting {
-            var entry = entry
+        for name in exchange(&unchecked, with: []) {
+            guard var entry = waiting[name] else { continue }
             switch state(of: &entry) {
             case .waiting:
                 waiting[name] = entry
@@ -281,7 +307,15 @@ struct VolumeBindings: Sendable {
         for user in pod.claims {
             let name = placement.pod.claim(user)
             guard let claim = claims[name], !claim.isBeingDeleted, !claim.isLost else { return .failed }
-            guard claim.unbound != nil else { continue }
+            guard claim.unbound != nil else {
+                // Another pod of the claim may have chosen its volume.
+                if let node = entry.node,
+                    volumes[claim.volumeName]?.nodes?.contains(where: { $0.matches(node) }) == false
+                {
+                    return .failed
+                }
+                continue
+            }
             isReady = false
             if claim.selectedNode == placement.node {
                 entry.selected.insert(name)
@@ -296,11 +330,5 @@ struct VolumeBindings: Sendable {
 extension PodName {
     fileprivate func claim(_ user: PodWithClaims.Claim) -> ClaimName {
         ClaimName(namespace: namespace, name: user.name)
-    }
-}
-
-extension CoreV1.PersistentVolumeClaim {
-    fileprivate func isSmaller(than other: Self) -> Bool {
-        requestedStorage.compare(other.requestedStorage) < 0
     }
 }

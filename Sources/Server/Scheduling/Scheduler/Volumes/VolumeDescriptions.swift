@@ -84,7 +84,7 @@ struct VolumeDescription: Sendable {
         }
         claim = volume.spec.claimRef.map { ClaimName(namespace: $0.namespace, name: $0.name) }
         attached = AttachedVolume(volume)
-        unbound = volume.spec.claimRef?.uid.isEmpty ?? true ? volume : nil
+        unbound = volume.spec.claimRef?.uid.isEmpty ?? true || volume.status.phase == "Available" ? volume : nil
     }
 }
 

@@ -55,7 +55,7 @@ extension NodeTable {
         switch status {
         case .feasible: return []
         case .resources: return shortages(trial, for: podClass).map(\.reason)
-        case .volumeBinding: return podClass.key.demand.volumes?.conflicts(on: node) ?? []
+        case .volumeBinding: return podClass.key.demand.volumes?.conflicts(on: node, freeVolumes) ?? []
         case .affinity where !podClass.key.demand.matchesProfile(of: node): return [RejectionText.enforcedAffinity]
         default: return [status.reason]
         }

@@ -94,7 +94,7 @@ extension MissingVolume: Sized {
     var byteCount: Int {
         let ofCandidates: Int = candidates.totalBytes { $0.name.byteCount + $0.nodes.byteCount }
         let ofProvisioning: Int = provisioning.map { $0.nodes.byteCount + $0.capacity.byteCount } ?? 0
-        return selectedNode.byteCount + ofCandidates + ofProvisioning
+        return selectedNode.byteCount + ofCandidates + ofProvisioning + (request?.selector.byteCount ?? 0)
     }
 }
 

@@ -1,3 +1,5 @@
+public import VolumeMatching
+
 /// The requirements of a pod's claims for its node.
 public struct VolumeDemand: Hashable, Sendable {
     /// The nodes that reach its existing volumes. For each volume, one of the terms must match.
@@ -24,9 +26,34 @@ public struct VolumeZoneRule: Hashable, Sendable {
     public init(key: String, values: Set<String>) { (self.key, self.values) = (key, values) }
 }
 
+/// A volume that any claim may take when its pod gets a node.
+public struct FreeVolume: Hashable, Sendable {
+    public var traits: VolumeTraits
+    public var labels: Labels
+    /// The nodes that reach it: one of the terms must match; nil for all nodes.
+    public var nodes: [NodeSelectorTerm]?
+
+    public init(traits: VolumeTraits, labels: Labels = [:], nodes: [NodeSelectorTerm]? = nil) {
+        self.traits = traits
+        self.labels = labels
+        self.nodes = nodes
+    }
+}
+
 /// A claim that gets its volume when its pod has a node.
 public struct MissingVolume: Hashable, Sendable {
-    /// A volume that the claim can be bound to.
+    /// What the claim asks of a ``FreeVolume``.
+    public struct Request: Hashable, Sendable {
+        public var traits: VolumeTraits
+        public var selector: LabelSelector
+
+        public init(traits: VolumeTraits, selector: LabelSelector = LabelSelector([])) {
+            self.traits = traits
+            self.selector = selector
+        }
+    }
+
+    /// A volume that is reserved for the claim.
     public struct Candidate: Hashable, Sendable {
         public var name: String
         /// The nodes that reach it: one of the terms must match; nil for all nodes.
@@ -52,6 +79,8 @@ public struct MissingVolume: Hashable, Sendable {
     public var selectedNode: String?
     /// The best comes first.
     public var candidates: [Candidate]
+    /// nil if the claim takes no free volume.
+    public var request: Request?
     /// nil if volumes of its class are not made on demand.
     public var provisioning: Provisioning?
 

@@ -34,7 +34,7 @@ struct NodeExplainer {
         if cache.demand?.statuses[node] != FilterStatus.feasible.rawValue,
             let description = table.nodes[node]?.description
         {
-            demand.filter(description, add)
+            demand.filter(description, table, add)
         }
         table.filter(NodeTrial(node), for: podClass, add)
         for domain in domains where domain.status(of: node) != .feasible {

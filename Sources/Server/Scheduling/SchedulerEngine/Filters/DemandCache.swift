@@ -1,6 +1,6 @@
 import Caching
 
-/// Results of one ``NodeDemand`` for every node. Valid while the nodes' descriptions are unchanged.
+/// Results of one ``NodeDemand`` for every node. Valid while the nodes' descriptions and free volumes are unchanged.
 final class DemandCache {
     let statuses: Column<UInt8>
     /// 1 for nodes that match the node selector and the required affinity, even if another filter excludes
@@ -32,7 +32,6 @@ final class DemandCache {
 
     fileprivate func synchronize(with table: borrowing NodeTable) {
         guard isNew || position != table.descriptionChanges.position else { return }
-        let nodes = table.nodes
         if avoidedTaints == nil, table.nodesWithAvoidedTaint > 0 {
             avoidedTaints = Column(count: table.stride)
             isNew = true
@@ -40,7 +39,7 @@ final class DemandCache {
         if !isNew, let changes = table.descriptionChanges.positions(since: position) {
             for number in changes {
                 let node = table.descriptionChanges[number]
-                evaluate(node, nodes[node])
+                evaluate(node, table)
             }
         } else {
             evaluateAll(table)
@@ -72,7 +71,7 @@ final class DemandCache {
                     avoided?[node] = taintCount
                     continue
                 }
-                evaluate(node, table.nodes[node])
+                evaluate(node, table)
                 taintCount = avoided?[node] ?? 0
                 guard !singular[node] else { continue }
                 if allowed[node] { known.ofAllowed = statuses[node] } else { known.ofOthers = statuses[node] }
@@ -87,13 +86,13 @@ final class DemandCache {
         }
     }
 
-    private func evaluate(_ node: Int, _ info: NodeTable.NodeInfo?) {
-        guard let description = info?.description else {
+    private func evaluate(_ node: Int, _ table: borrowing NodeTable) {
+        guard let description = table.nodes[node]?.description else {
             statuses[node] = FilterStatus.absent.rawValue
             matchesAffinity?[node] = 0
             return
         }
-        statuses[node] = demand.status(of: description, names: names).rawValue
+        statuses[node] = demand.status(of: description, names: names, table).rawValue
         matchesAffinity?[node] = demand.matchesAffinity(of: description) ? 1 : 0
         preferences?[node] = demand.preference(for: description)
         avoidedTaints?[node] = demand.avoidedTaintCount(of: description)
@@ -104,7 +103,6 @@ final class DemandCache {
 struct DemandCaches {
     private static let cachesMax: Int = 256
 
-    /// A demand lists all volumes that the pod's claims could bind to.
     private var byDemand: BoundedCache<NodeDemand, DemandCache> = BoundedCache(bytesMax: 64 << 20)
 
     /// Returns the cache of a class's demand, after updating it.

@@ -1,12 +1,12 @@
 /// VolumeBinding: the node reaches the pod's volumes, and can get those that are missing.
 extension VolumeDemand {
     /// The reasons against a node; empty if there are none.
-    func conflicts(on node: NodeDescription) -> [String] {
+    func conflicts(on node: NodeDescription, _ free: FreeVolumes) -> [String] {
         var reasons: [String] = []
         if !present.allSatisfy({ $0.matches(node) }) {
             reasons.append("node(s) didn't match PersistentVolume's node affinity")
         }
-        switch plan(on: node) {
+        switch plan(on: node, free) {
         case .success: break
         case .failure(.noVolume): reasons.append("node(s) didn't find available persistent volumes to bind")
         case .failure(.noStorage): reasons.append("node(s) did not have enough free storage")
@@ -14,22 +14,20 @@ extension VolumeDemand {
         return reasons
     }
 
-    public enum Shortage: Error { case noVolume, noStorage }
+    enum Shortage: Error { case noVolume, noStorage }
 
     /// Returns the volume for each missing one, in their order; nil for a volume that must be made.
-    public func plan(on node: NodeDescription) -> Result<[String?], Shortage> {
+    func plan(on node: NodeDescription, _ free: FreeVolumes) -> Result<[String?], Shortage> {
         var plan: [String?] = []
-        var taken: Set<String> = []
         if missing.contains(where: { $0.selectedNode != nil && $0.selectedNode != node.name }) {
             return .failure(.noVolume)
         }
         for volume in missing {
-            let candidate = volume.candidates.first { candidate in
-                !taken.contains(candidate.name) && candidate.nodes?.matches(node) ?? true
-            }
-            if volume.selectedNode == nil, let candidate {
-                plan.append(candidate.name)
-                if missing.count > 1 { taken.insert(candidate.name) }
+            if volume.selectedNode == nil,
+                let name = volume.candidates.first(where: { $0.nodes?.matches(node) ?? true })?.name
+                    ?? volume.request.flatMap({ free.best(for: $0, on: node, except: plan) })
+            {
+                plan.append(name)
                 continue
             }
             guard let provisioning = volume.provisioning, provisioning.nodes?.matches(node) ?? true else {
@@ -45,5 +43,5 @@ extension VolumeDemand {
 }
 
 extension [NodeSelectorTerm] {
-    fileprivate func matches(_ node: NodeDescription) -> Bool { contains { $0.matches(node) } }
+    func matches(_ node: NodeDescription) -> Bool { contains { $0.matches(node) } }
 }

@@ -56,6 +56,8 @@ final class PodEntry {
     var nominatedNode: String?
     /// The claims that are written before it is bound.
     var placedClaims: [PlacedClaim] = []
+    /// The volumes that it takes on its node; for ``NodeTable`` only.
+    var placedVolumes: [String?] = []
     /// It is being deleted, so that a more important pod fits on its node.
     var isVictim = false
 

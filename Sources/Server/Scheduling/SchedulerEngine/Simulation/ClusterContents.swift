@@ -3,6 +3,7 @@ public struct ClusterContents: Sendable {
     public var nodes: [NodeDescription] = []
     /// By the node's name.
     public var nodeVolumes: [String: NodeVolumes] = [:]
+    public var freeVolumes: [String: FreeVolume] = [:]
     public var namespaces: [String: Labels] = [:]
     /// The selectors of services, by namespace and name.
     public var services: [PodName: Labels] = [:]
@@ -72,6 +73,7 @@ extension SchedulerEngine {
         var contents = ClusterContents()
         contents.nodes = table.nodes.compactMap { $0?.description }
         contents.nodeVolumes = table.volumes
+        contents.freeVolumes = table.freeVolumes.byName
         contents.budgets = budgets
         contents.endpoints = endpoints
         contents.usage = clusterInputs.usage

@@ -31,6 +31,7 @@ public struct PlacementSimulation: ~Copyable {
         engine.endpoints = cluster.endpoints
         for node in cluster.nodes { engine.upsert(node) }
         for (name, volumes) in cluster.nodeVolumes { engine.update(volumes, ofNode: name) }
+        for (name, volume) in cluster.freeVolumes { engine.update(freeVolume: volume, named: name) }
         for (name, labels) in cluster.namespaces { engine.update(namespace: name, labels: labels) }
         for (name, selector) in cluster.services { engine.update(service: name, selector: selector) }
         for (name, budget) in cluster.budgets { engine.update(budget, named: name) }

@@ -71,10 +71,11 @@ struct NodeTable: ~Copyable {
     private(set) var images = ImageTable()
     /// The volumes of CSI drivers by the node's name, which may be received before the node.
     private(set) var volumes: [String: NodeVolumes] = [:]
+    private(set) var freeVolumes: FreeVolumes = FreeVolumes()
 
     /// Changes of nodes: of their descriptions, or of their pods.
     private(set) var changes = ChangeLog()
-    /// Changes of nodes' descriptions only.
+    /// Changes of nodes' descriptions, and of the free volumes that they reach.
     private(set) var descriptionChanges = ChangeLog()
     /// Nodes that may have become feasible for more pods since ``drainImproved()``.
     private(set) var improved: [Int] = []
@@ -175,6 +176,30 @@ extension NodeTable {
         if let node = indexByName[name] { touch(node, improves: true) }
     }
 
+    /// - Parameter volume: nil if it is no longer free.
+    mutating func update(_ volume: FreeVolume?, named name: String) {
+        guard freeVolumes.byName[name] != volume else { return }
+        touchNodes(reaching: name, improves: false)
+        freeVolumes.update(volume, named: name)
+        touchNodes(reaching: name, improves: true)
+    }
+
+    private mutating func set(_ volumes: [String?], areTaken: Bool) {
+        for case let name? in volumes {
+            freeVolumes.set(name, isTaken: areTaken)
+            touchNodes(reaching: name, improves: !areTaken)
+        }
+    }
+
+    private mutating func touchNodes(reaching name: String, improves: Bool) {
+        guard let volume = freeVolumes.byName[name] else { return }
+        mask(ofAny: volume.nodes).forEachNode { node in
+            guard node < nodes.count, nodes[node] != nil else { return }
+            descriptionChanges.append(node)
+            touch(node, improves: improves)
+        }
+    }
+
     private mutating func allocateSlot(_ description: NodeDescription) -> Int {
         let node: Int
         if let free = freeSlots.popLast() {
@@ -265,6 +290,12 @@ extension NodeTable {
     mutating func add(_ pod: PodEntry, to node: Int) {
         nodes[node]?.pods.append(pod)
         list(pod)
+        if let demand = pod.description.demand.volumes, let description = nodes[node]?.description,
+            case .success(let volumes) = demand.plan(on: description, freeVolumes)
+        {
+            pod.placedVolumes = volumes
+            set(volumes, areTaken: true)
+        }
         if pod.isTied { tiedPods[node] += 1 }
         account(pod, on: node, sign: 1)
         touch(node, improves: false)
@@ -328,6 +359,7 @@ extension NodeTable {
 
     private mutating func unlist(_ pod: PodEntry) {
         countClaims(pod, sign: -1)
+        set(exchange(&pod.placedVolumes, with: []), areTaken: false)
         let priority = pod.description.priority
         let others = podsByPriority[priority, default: 1] - 1
         podsByPriority[priority] = others == 0 ? nil : others

@@ -96,7 +96,8 @@ extension ConsolidationPlanner {
                     ),
                     let description = engine.table.nodes[node]?.description
                 else { return false }
-                return pod.podClass.key.demand.status(of: description, names: pod.podClass.nodeNames) == .feasible
+                return pod.podClass.key.demand.status(of: description, names: pod.podClass.nodeNames, engine.table)
+                    == .feasible
             }
             resumed.place = place ?? nodes.count
             guard let place else { return true }

@@ -137,7 +137,7 @@ struct SpreadGoals {
             where !found.contains(topology.domain(of: node)) {
                 let description: NodeDescription = info.description
                 guard description.acceptsMoves, nodes.accepts(description.labels),
-                    reach.demand.status(of: description, names: podClass.nodeNames) == .feasible
+                    reach.demand.status(of: description, names: podClass.nodeNames, engine.table) == .feasible
                 else { continue }
                 found.insert(topology.domain(of: node))
             }
