@@ -105,6 +105,39 @@ struct LogRecoveryTests {
         #expect(throws: error) { try recover(files).log.isUnopened }
     }
 
+    @Test func isRefusedUnlessTheLogEndsWhereTheStopHasLeftIt() throws {
+        let stored = try files(sealed: false, fresh: 1)
+        let end = try recover(stored).log.position
+        var identity = IdentityFile(member: Self.me, initialMembers: ClusterMembers(cluster: 9, membership: .none))
+        identity.logEnd = LogEnd(end)
+        let found = try LogRecovery(of: identity).run(stored).log.position
+        #expect(found == end)
+        let changes: [(LogDamage.Reason, (inout LogPosition) -> Void)] = [
+            (.lostEnd, { $0.offset += 8 }), (.lostEnd, { $0.segment += 1 }), (.otherEnd, { $0.offset -= 8 }),
+            (.otherEnd, { $0.previous ^= 1 }),
+        ]
+        for (reason, change) in changes {
+            var recorded = end
+            change(&recorded)
+            identity.logEnd = LogEnd(recorded)
+            let error = StoreError.damaged(file: "segment 1", LogDamage(offset: end.offset, reason: reason))
+            #expect(throws: error) { try LogRecovery(of: identity).run(stored).log.isUnopened }
+        }
+    }
+
+    @Test func isRefusedIfTheLogEndsBeforeItsCheckpoint() throws {
+        var stored = try files(sealed: false, fresh: 0)
+        let end = try recover(stored).log.position
+        var later = end
+        later.offset += 8
+        let core = StoreState()
+        var writer = CheckpointWriter(core, at: later)
+        let keys = writer.drain().bytes
+        stored.checkpoint = writer.header(committed: .zero) + keys
+        let error = StoreError.damaged(file: "segment 1", LogDamage(offset: end.offset, reason: .lostEnd))
+        #expect(throws: error) { try recover(stored).log.isUnopened }
+    }
+
     @Test func leavesACheckpointOutThatIsOfAnotherLog() throws {
         var files = try filesWithoutTheFirst()
         files.make(Self.header(2))

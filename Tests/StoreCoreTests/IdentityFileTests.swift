@@ -41,6 +41,20 @@ struct IdentityFileTests {
         }
     }
 
+    @Test func recordsTheEndOfTheLogWhereEarlierVersionsSkipIt() {
+        var identity = IdentityFile(member: MemberID(2), initialMembers: Self.members)
+        let running = identity.encoded()
+        #expect(running == identity.encoded(isCopy: true))
+        identity.logEnd = LogEnd(LogPosition(segment: 7, offset: 4096, previous: 99, last: .zero))
+        let (first, copy) = (identity.encoded(), identity.encoded(isCopy: true))
+        #expect(IdentityFile(first.raw) == identity)
+        #expect(IdentityFile(copy.raw) == identity)
+        #expect(first.count == running.count, "it is overwritten in place")
+        #expect(first[7] == 2 && first != copy, "an earlier version reads it, and rewrites files that differ")
+        let members = Array(first[40...])
+        #expect(ClusterMembers(members.raw) == Self.members)
+    }
+
     @Test func readsTheFirstVersion() {
         // "MARTMBR" 1, checksum, 0, the member, and its cluster.
         var bytes: [UInt8] = Array("MARTMBR".utf8) + [1, 0, 0, 0, 0, 0, 0, 0, 0]

@@ -9,6 +9,16 @@ package protocol MemberFiles: SegmentFiles {
     func name(of sequence: UInt32) -> String
     /// Lends the checkpoint, if there is one.
     func withCheckpoint(_ body: (RawSpan) -> Void)
+    /// Where the log ended when the checkpoint was begun; nil without a whole one.
+    var checkpointEnd: LogEnd? { get }
+}
+
+extension MemberFiles {
+    package var checkpointEnd: LogEnd? {
+        var end: LogEnd?
+        withCheckpoint { end = LogEnd(checkpoint: $0) }
+        return end
+    }
 }
 
 /// What a member's files hold.
@@ -60,10 +70,13 @@ package struct LogRecovery {
     private let isRebuilding: Bool
     /// What is known to be committed from elsewhere.
     private var committedElsewhere = LogIndex.zero
+    /// Where the last stop has left the log; nil after a crash.
+    private var recordedEnd: LogEnd?
 
     package init(of identity: IdentityFile, appliedMax: LogIndex = .limit) {
         (member, initialMembers) = (identity.member, identity.initialMembers)
         (self.appliedMax, isRebuilding) = (appliedMax, false)
+        recordedEnd = identity.logEnd
     }
 
     /// Applies what the log states to be committed, and everything up to `committed`.
@@ -95,11 +108,28 @@ package struct LogRecovery {
             let found = try replay(files, usesCheckpoint: usesCheckpoint, without: &leftovers)
             if var found = found {
                 found.leftovers += leftovers.sorted()
+                try checkEnd(of: found, files)
                 return found
             }
         }
         let first = files.sequences.first ?? 1
         throw .damaged(file: files.name(of: first), LogDamage(offset: 0, reason: .contents))
+    }
+
+    /// A log that has lost its end looks like one that a crash has torn. Only another file can tell them apart.
+    private func checkEnd(of found: borrowing RecoveredFiles, _ files: some MemberFiles) throws(StoreError) {
+        let end = LogEnd(found.log.position)
+        let isLost: (LogEnd?) -> Bool = { $0?.isAfter(segment: end.segment, offset: end.offset) ?? false }
+        let reason: LogDamage.Reason
+        if let recordedEnd {
+            guard recordedEnd != end else { return }
+            reason = isLost(recordedEnd) ? .lostEnd : .otherEnd
+        } else {
+            // The log has reached a checkpoint that is in use.
+            guard !isRebuilding, found.leavesCheckpointOut, isLost(files.checkpointEnd) else { return }
+            reason = .lostEnd
+        }
+        throw .damaged(file: files.name(of: end.segment), LogDamage(offset: end.offset, reason: reason))
     }
 
     /// Returns nil if it has to be done again.
@@ -256,7 +286,7 @@ package struct LogRecovery {
             scans.removeLast()
         }
         guard let scan = scans.last else {
-            throw .damaged(file: files.name(of: 1), LogDamage(offset: 0, reason: .missing))
+            throw .damaged(file: files.name(of: recordedEnd?.segment ?? 1), LogDamage(offset: 0, reason: .missing))
         }
         if scan.isSealed {
             // The next segment is made before one is sealed, so it has been lost.

@@ -115,12 +115,14 @@ package struct LogSalvage<Files: SalvageableFiles>: ~Copyable {
 
     /// - Parameters:
     ///   - initialMembers: The cluster's members when this one started; nil if unknown.
+    ///   - recordedEnd: Where the last stop has left the log; nil after a crash.
     ///   - progress: Told how many segments have been read, of how many; each is read twice.
     package init(
-        of files: Files, initialMembers: ClusterMembers?,
+        of files: Files, initialMembers: ClusterMembers?, recordedEnd: LogEnd? = nil,
         progress: @escaping (_ done: Int, _ of: Int) -> Void = { _, _ in }
     ) {
         (self.files, self.progress) = (files, progress)
+        survey.recordedEnd = recordedEnd
         if let initialMembers { survey.recordMembers(initialMembers) }
     }
 
@@ -136,6 +138,7 @@ package struct LogSalvage<Files: SalvageableFiles>: ~Copyable {
         }
         (found.places, found.statement) = (survey.places, survey.statement)
         found.members = survey.members
+        let outdatedEnd = survey.outlastsRecordedEnd ? survey.recordedEnd.take() : nil
         for (number, sequence) in survey.needed.enumerated() {
             progress(sequences.count + min(number, sequences.count), 2 * sequences.count)
             try salvage(sequence)
@@ -143,6 +146,7 @@ package struct LogSalvage<Files: SalvageableFiles>: ~Copyable {
         }
         ready += pending
         try applyReady()
+        accountForEnd(outdated: outdatedEnd)
         for gap in gaps { try salvageRest(of: gap) }
         resolveTorn()
         compare(with: checkpoint)
@@ -165,16 +169,11 @@ package struct LogSalvage<Files: SalvageableFiles>: ~Copyable {
         guard let segment = survey[sequence] else {
             return addGap(in: sequence, nil, .missing)
         }
-        guard let header = segment.header else {
-            let whole = 0..<segment.fileBytes
-            guard survey.isLast(segment) else { return addGap(in: sequence, whole, .header) }
-            // It was made ready to be begun next, and has nothing to lose.
-            return found.places.append(DamagedPlace(segment: sequence, range: whole, reason: .header))
-        }
+        guard let header = segment.header else { return addGap(in: sequence, 0..<segment.fileBytes, .header) }
         if segment.start > SegmentHeader.byteCount {
             addGap(in: sequence, 0..<segment.start, .header)
         }
-        let end = survey.isLast(segment) ? segment.batchEnd : segment.end
+        let end = survey.isLast(segment) ? survey.recordedEnd?.offset ?? segment.batchEnd : segment.end
         var reading = SegmentSalvage(of: header, from: segment.start)
         let files = files
         try files.lend(sequence) { bytes throws(LogDamage) in
@@ -185,7 +184,8 @@ package struct LogSalvage<Files: SalvageableFiles>: ~Copyable {
                 }
             }
         }
-        guard !survey.isLast(segment), !segment.isSealed else { return }
+        guard !survey.isLast(segment) else { return compareWithRecordedEnd(reading, fileBytes: segment.fileBytes) }
+        guard !segment.isSealed else { return }
         let next = survey.next(after: sequence)?.firstPrevious
         try files.lend(sequence) { bytes in
             // The first record of the next segment follows the seal.
@@ -199,6 +199,41 @@ package struct LogSalvage<Files: SalvageableFiles>: ~Copyable {
             place.kinds = [.seal]
             found.places.append(place)
         }
+    }
+
+    /// Accounts for what the last segment lacks before the end that the last stop has recorded.
+    private mutating func compareWithRecordedEnd(_ reading: SegmentSalvage, fileBytes: Int) {
+        guard let end = survey.recordedEnd else { return }
+        if reading.offset < end.offset {
+            addGap(in: end.segment, reading.offset..<max(reading.offset, min(end.offset, fileBytes)), .lostEnd)
+        } else if reading.offset > end.offset || reading.lastChecksum ?? end.checksum != end.checksum {
+            addUnknown(in: end.segment, at: end.offset, .otherEnd)
+        }
+    }
+
+    /// Without a recorded end, the log may have continued in any file that is incomplete from its last segment on.
+    private mutating func accountForEnd(outdated: LogEnd?) {
+        if let outdated { addUnknown(in: outdated.segment, at: outdated.offset, .otherEnd) }
+        let checkpointEnd = files.checkpointEnd
+        if let end = survey.recordedEnd {
+            // A checkpoint from that stop knows all keys.
+            if checkpointEnd == end { for gap in openGaps { gaps[gap].before = checkpointed.next } }
+            return
+        }
+        for segment in survey.segments where survey.isLast(segment) && !segment.isComplete {
+            addUnknown(in: segment.sequence, at: segment.fileBytes, segment.header == nil ? .header : .truncated)
+        }
+        guard let last = survey[survey.lastInUse],
+            checkpointEnd?.isAfter(segment: last.sequence, offset: last.batchEnd) == true
+        else { return }
+        addUnknown(in: last.sequence, at: last.batchEnd, .lostEnd)
+    }
+
+    /// Records a place at which an unknown amount may be missing.
+    private mutating func addUnknown(in sequence: UInt32, at offset: Int, _ reason: LogDamage.Reason) {
+        var place = DamagedPlace(segment: sequence, range: offset..<offset, reason: reason)
+        place.mayHideMore = true
+        found.places.append(place)
     }
 
     private mutating func addGap(in sequence: UInt32, _ range: Range<Int>?, _ reason: LogDamage.Reason) {
@@ -274,6 +309,8 @@ package struct LogSalvage<Files: SalvageableFiles>: ~Copyable {
         let header = survey[sequence]?.header
         let files = files
         try files.lend(sequence) { bytes in
+            // The file may have been longer.
+            if range.upperBound >= bytes.byteCount { markHidden(in: gap) }
             guard let header,
                 let records = SegmentSalvage(of: header).records(in: range, of: bytes)
             else {

@@ -19,6 +19,9 @@ struct LogSurvey {
         var batchEnd = SegmentHeader.byteCount
         /// By which it is tied to the segment before.
         var firstPrevious: UInt32?
+
+        /// Whether the file is there from its header to its end.
+        var isComplete: Bool { header.map { fileBytes >= $0.fileBytes } ?? false }
     }
 
     private(set) var segments: [Segment] = []
@@ -33,6 +36,8 @@ struct LogSurvey {
     /// Of the newest opening: its segment, and which there were then.
     private var opened: (by: UInt32, Set<UInt32>)?
     private var retiredSince: Set<UInt32> = []
+    /// Where the last stop has left the log; nil after a crash.
+    var recordedEnd: LogEnd?
 
     mutating func recordMembers(_ members: ClusterMembers) {
         self.members = members
@@ -41,17 +46,21 @@ struct LogSurvey {
 
     // MARK: Which segments there are
 
-    private var lastInUse: UInt32 {
-        guard let last = segments.last(where: { $0.hasRecords }) else { return 0 }
+    var lastInUse: UInt32 {
+        if let recordedEnd { return recordedEnd.segment }
+        guard let last = segments.last(where: { $0.hasRecords }) else { return segments.first?.sequence ?? 1 }
         // The next segment is made before one is sealed.
         return last.isSealed ? last.sequence + 1 : last.sequence
     }
 
     /// All segments that are needed, in order; some may not be there.
     var needed: [UInt32] {
-        let there = segments.filter { $0.hasRecords || $0.header == nil }.map(\.sequence)
-        guard let (by, listed) = opened else { return there }
         let last = lastInUse
+        guard let (by, listed) = opened else {
+            // Nothing tells which were retired. The newest one that is not there represents all of them.
+            let absent = (0...last).dropFirst().last { self[$0] == nil }
+            return (segments.map(\.sequence).filter { $0 <= last } + (absent.map { [$0] } ?? [])).sorted()
+        }
         let since = by < last ? Set(by + 1...last) : []
         return listed.union(since).subtracting(retiredSince).sorted()
     }
@@ -60,6 +69,12 @@ struct LogSurvey {
 
     /// The segment after which nothing is: its last batch may be torn.
     func isLast(_ segment: Segment) -> Bool { segment.sequence >= lastInUse }
+
+    /// Whether whole batches follow the recorded end, which is therefore that of an earlier stop.
+    var outlastsRecordedEnd: Bool {
+        guard let end = recordedEnd else { return false }
+        return segments.contains { $0.hasRecords && ($0.sequence, $0.batchEnd) > (end.segment, end.offset) }
+    }
 
     /// The first segment after one, if it has records.
     func next(after sequence: UInt32) -> Segment? {
@@ -141,7 +156,8 @@ struct LogSurvey {
                 reading.goBack(to: gap, after: before)
                 return bit
             case nil:
-                guard !isLast, !reading.isSealed else { return nil }
+                let isContinued = recordedEnd?.isAfter(segment: segment.sequence, offset: reading.offset) ?? !isLast
+                guard isContinued, !reading.isSealed else { return nil }
                 let rest = reading.offset..<bytes.byteCount
                 return reading.flippedBit(in: rest, of: bytes, after: before)
             }

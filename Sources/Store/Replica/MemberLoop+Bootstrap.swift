@@ -53,7 +53,7 @@ extension MemberLoop {
             writeIdentity(then: .participate)
         case .lost(let number):
             // The others have started with another disk of this member, whose log is gone.
-            let lost = StoreError.damaged(file: "segment 1", LogDamage(offset: 0, reason: .missing))
+            let lost = StoreError.damaged(file: "segment 1", LogDamage(offset: 0, reason: .emptyStart))
             guard reportDamage(lost, replica), canRejoin(replica) else { return }
             if number != id { identity.replaced = [number] }
             restart(.lost, replica)

@@ -33,7 +33,8 @@ struct Recovery {
         let sequences = try directory.segments()
         if sequences.isEmpty {
             guard identity.log == .awaited else {
-                throw .damaged(file: directory.segmentFile(1), LogDamage(offset: 0, reason: .missing))
+                let file = directory.segmentFile(identity.logEnd?.segment ?? 1)
+                throw .damaged(file: file, LogDamage(offset: 0, reason: .missing))
             }
             return try begin()
         }

@@ -83,6 +83,7 @@ public final class Store: Sendable {
         try SnapshotFiles(directory: directory, disk: options.disk).finishInstallation()
         let recovered = try Recovery(directory: directory, options: options, identity: identity).run()
         guard accepts(RecordedMember(identity.member, in: recovered.member.log.members)) else { throw .closed }
+        try files.removeLogEnd(from: &identity)
         let hasToFound = identity.initialMembers.membership.voters.count > 1 && recovered.member.log.isFresh
         // No message was sent yet.
         if identity.log == .awaited, !hasToFound {
@@ -143,8 +144,8 @@ public final class Store: Sendable {
         scrubber.start()
     }
 
-    /// Finishes what was proposed, ends watches and lets the directory go. Calls after it throw
-    /// ``StoreError/closed``; a second `close` does nothing.
+    /// Finishes what was proposed, records where the log ends, ends watches and lets the directory go. Calls after it
+    /// throw ``StoreError/closed``; a second `close` does nothing.
     public func close() {
         guard isOpen.exchange(false, ordering: .acquiringAndReleasing) else { return }
         scrubber.stop()

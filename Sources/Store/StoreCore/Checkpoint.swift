@@ -145,12 +145,11 @@ struct CheckpointReader: ~Escapable {
     }
 }
 
-extension StoreState {
-    /// Builds the state that a checkpoint holds; the log has to be replayed from `position` on.
+extension LogPosition {
+    /// Reads a checkpoint's position. The log was durable up to there before the checkpoint had its name.
     ///
     /// - Throws: ``LogDamage`` if the bytes are no whole checkpoint.
-    package init(checkpoint bytes: RawSpan, position: inout LogPosition, notes: inout ReplayNotes) throws(LogDamage) {
-        self.init()
+    package init(checkpoint bytes: RawSpan) throws(LogDamage) {
         guard bytes.byteCount >= CheckpointWriter.headerBytes,
             bytes.integer(at: 0, as: UInt64.self) == CheckpointWriter.magic,
             bytes.integer(at: 16, as: UInt64.self) == UInt64(bytes.byteCount)
@@ -160,12 +159,22 @@ extension StoreState {
         guard sum == bytes.integer(at: 8, as: UInt32.self) else {
             throw LogDamage(offset: 8, reason: .record)
         }
-        var reader = CheckpointReader(bytes, from: 24)
-        position.segment = try reader.integer()
-        position.offset = Int(try reader.integer(UInt32.self))
-        position.previous = try reader.integer()
-        _ = try reader.integer(UInt32.self)
-        position.last = EntryID(index: LogIndex(try reader.integer()), term: Term(try reader.integer()))
+        let last = EntryID(
+            index: LogIndex(bytes.integer(at: 40, as: UInt64.self)), term: Term(bytes.integer(at: 48, as: UInt64.self)))
+        self.init(
+            segment: bytes.integer(at: 24, as: UInt32.self), offset: Int(bytes.integer(at: 28, as: UInt32.self)),
+            previous: bytes.integer(at: 32, as: UInt32.self), last: last)
+    }
+}
+
+extension StoreState {
+    /// Builds the state that a checkpoint holds; the log has to be replayed from `position` on.
+    ///
+    /// - Throws: ``LogDamage`` if the bytes are no whole checkpoint.
+    package init(checkpoint bytes: RawSpan, position: inout LogPosition, notes: inout ReplayNotes) throws(LogDamage) {
+        self.init()
+        position = try LogPosition(checkpoint: bytes)
+        var reader = CheckpointReader(bytes, from: 56)
         checkpointSegment = position.segment
         revision = Revision(try reader.integer())
         compacted = Revision(try reader.integer())

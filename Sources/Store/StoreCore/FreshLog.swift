@@ -16,6 +16,8 @@ package struct FreshLog: Sendable {
 
     private let statement: LogStatement
     private var batch: LogBatch
+    /// Where the log ends after the writes that were returned.
+    package var end: LogEnd { LogEnd(batch.start) }
     private var header: SegmentHeader
     private var sequences: [UInt32] = []
     /// Changes that are not in a record yet, and how many.

@@ -13,7 +13,7 @@ package import Raft
 ///     48  u64      in version 3: count of others' lives
 ///         ...      the numbers that it had before, newest first
 ///         ...      others' lives: member and life, two u64 each
-///         ...      the cluster's members as it began (``ClusterMembers``)
+///         ...      the cluster's members as it began (``ClusterMembers``), and the log's end (``LogEnd``)
 ///
 /// Version 2 is written if there is no incarnation.
 ///
@@ -43,6 +43,8 @@ package struct IdentityFile: Equatable, Sendable {
     package var incarnation: UInt64 = 0
     /// The incarnations of the other members with which it started. Without an own one, the numbers of restores.
     package var incarnations: [MemberID: UInt64] = [:]
+    /// Set only while nothing writes the log: by a clean stop, until the next start. A log with another end is damaged.
+    package var logEnd: LogEnd?
 
     private static let magic3: UInt64 = 0x03_52_42_4D_54_52_41_4D
     private static let magic: UInt64 = 0x02_52_42_4D_54_52_41_4D
@@ -79,7 +81,7 @@ package struct IdentityFile: Equatable, Sendable {
         return next
     }
 
-    package func encoded() -> [UInt8] {
+    package func encoded(isCopy: Bool = false) -> [UInt8] {
         var bytes: [UInt8] = []
         let hasIncarnations = incarnation != 0 || !incarnations.isEmpty
         bytes.append(integer: hasIncarnations ? Self.magic3 : Self.magic)
@@ -97,7 +99,7 @@ package struct IdentityFile: Equatable, Sendable {
             bytes.append(integer: member.number)
             bytes.append(integer: incarnation)
         }
-        bytes += initialMembers.encoded()
+        bytes += LogEnd.encoded(logEnd, after: initialMembers, isCopy: isCopy)
         bytes.store(crc32c(bytes.raw.extracting(12..<bytes.count)), at: 8)
         return bytes
     }
@@ -149,5 +151,6 @@ package struct IdentityFile: Equatable, Sendable {
             incarnations[member] = bytes.integer(at: offset + 8, as: UInt64.self)
         }
         self.log = log
+        logEnd = LogEnd(afterMembers: bytes.extracting(end..<bytes.byteCount))
     }
 }

@@ -173,6 +173,11 @@ public struct SegmentHeader: Equatable, Sendable {
         self.fileBytes = Int(fileBytes)
     }
 
+    /// - Throws: ``LogDamage`` if the segment's file has lost a part, as it has only so many bytes.
+    package func checkFile(bytes: Int) throws(LogDamage) {
+        guard bytes >= fileBytes else { throw LogDamage(offset: bytes, reason: .truncated) }
+    }
+
     /// The header's bytes.
     public func encoded() -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: Self.byteCount)
@@ -207,6 +212,14 @@ public struct LogDamage: Error, Equatable, Sendable {
         case gap
         /// The disk does not give the bytes.
         case unreadable
+        /// The file is shorter than its header says. A segment has its full size before it has its name.
+        case truncated
+        /// The log ends before the place that the last stop or the checkpoint has recorded.
+        case lostEnd
+        /// The log does not end where the last stop has left it, but later or with another record.
+        case otherEnd
+        /// The cluster has started without this disk, which is new or has lost all its files.
+        case emptyStart
     }
 
     /// In bytes from the beginning of the file.

@@ -55,7 +55,7 @@ extension ReplicaProcess {
         let file = SimulatedFiles.identities[0]
         if let read = found[0] ?? found[1] {
             identity = read
-            if found[0] == nil || texts[0] != texts[1] { return writeIdentity(.start) }
+            if found[0] == nil || found[0] != found[1] { return writeIdentity(.start) }
             guard read.member == member else {
                 guard read.replaced.contains(member) else {
                     throw .damaged(file: file, LogDamage(offset: 0, reason: .contents))

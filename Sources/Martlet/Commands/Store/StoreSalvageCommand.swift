@@ -16,8 +16,7 @@ extension StoreCommand {
             discussion: """
                 Use this command if the server does not start because its log is damaged, no \
                 other member has the log, and no snapshot is recent enough. The command lists \
-                the keys that are lost, as far as they can be determined, and asks for \
-                confirmation before it changes anything:
+                the keys that are lost, and asks for confirmation before it changes anything:
 
                     martlet store salvage --data-dir martlet-data
                     martlet serve --data-dir martlet-data
@@ -27,6 +26,10 @@ extension StoreCommand {
                 readable version. Deleted objects stay deleted. Damage in outdated data has no \
                 effect. New revisions are much higher than before, and earlier ones cannot be \
                 read: watchers must relist.
+
+                If the command cannot determine all lost changes, it says so and exits with \
+                status 1, even after it has created the new log. Any object may then be missing \
+                or outdated, and a deleted one may exist again.
 
                 No file is deleted. The old log is moved to log/before-salvage-N in the data \
                 directory, which verify, dump and salvage can read. The new log is checked \
@@ -59,7 +62,10 @@ extension StoreCommand {
                 if json { return print(report.fields(of: nil).object) }
                 return print("\(path): whole, and starts; nothing to do")
             }
-            if json, !yes { return print(report.fields(of: nil).object) }
+            if json, !yes {
+                print(report.fields(of: nil).object)
+                return try report.checkIsComplete(outcome: "Nothing was changed")
+            }
             if !json { for line in report.explanation { print(line) } }
             guard yes || isWanted() else {
                 throw CommandError("Nothing was changed")
@@ -68,7 +74,11 @@ extension StoreCommand {
                 if done < total { progress.report("\(done) of about \(total) keys") }
             }
             try ServedRecord.acceptNewStore(in: dataDir)
-            guard !json else { return print(report.fields(of: made).object) }
+            if json { print(report.fields(of: made).object) } else { describe(made, in: path) }
+            try report.checkIsComplete(outcome: "The new log was created")
+        }
+
+        private func describe(_ made: Salvage.Made, in path: String) {
             print("\(path): \(made.keys) keys, revision \(made.revision), cluster \(made.cluster)")
             print("What was there before is kept in \(made.aside)")
             print(
@@ -88,6 +98,14 @@ extension SalvageReport {
     /// Largest number of keys that are printed for users.
     private static let keysShownMax = 100
 
+    /// Fails unless the report names every key that has lost a change.
+    fileprivate func checkIsComplete(outcome: String) throws(CommandError) {
+        guard mayHideMore else { return }
+        throw CommandError(
+            "\(outcome), and it is unknown which changes are lost: compare the objects with your last snapshot "
+                + "(martlet store dump), or apply your manifests again")
+    }
+
     fileprivate var explanation: [String] {
         var lines: [String] = []
         if let problem { lines.append("\(problem.place): \(problem.reason).") }
@@ -104,9 +122,8 @@ extension SalvageReport {
         }
         if mayHideMore {
             lines.append(
-                "Where nothing tells of all that was changed, what was changed goes back to an older "
-                    + "state, and what was deleted may be back, without being named here. An earlier "
-                    + "snapshot may show more: martlet store dump.")
+                "What is lost: unknown. Objects that are not listed here may be missing or outdated, and deleted "
+                    + "ones may exist again.")
         }
         if members.count > 1 { lines += [""] + memberLines }
         return lines
@@ -170,7 +187,8 @@ extension SalvageReport.Place {
             words.append(first == last ? "revision \(first)" : "revisions \(first) to \(last)")
         }
         let what = words.isEmpty ? "" : " (\(words.joined(separator: "; ")))"
-        return "\(file), offset \(range.lowerBound), \(range.count) bytes: \(reason)\(what)."
+        let size = range.isEmpty ? "" : ", \(range.count) bytes"
+        return "\(file), offset \(range.lowerBound)\(size): \(reason)\(what)."
     }
 
     fileprivate var outcome: String {
@@ -178,7 +196,7 @@ extension SalvageReport.Place {
         var sentences: [String] = []
         if keys == 1 { sentences.append("One key loses its newest change.") }
         if keys > 1 { sentences.append("\(keys) keys lose their newest change.") }
-        if mayHideMore { sentences.append("Nothing tells of all that was changed here.") }
+        if mayHideMore { sentences.append("It is unknown what else was changed here.") }
         return sentences.isEmpty ? "Nothing is lost." : sentences.joined(separator: " ")
     }
 

@@ -24,7 +24,7 @@ extension StoreDamage {
     /// Whether a member starts without a log in a running cluster. It cannot know whether it ever had one.
     var isEmptyStart: Bool {
         guard case .rejoin = remedy else { return false }
-        return damage.reason == .missing && file.hasSuffix("/0000000001.log")
+        return damage.reason == .emptyStart
     }
 
     /// One sentence for operators.
@@ -33,7 +33,7 @@ extension StoreDamage {
             return "this member has started after the others, or has lost \(file). It joins with a new ID, and gets "
                 + "the log of the others"
         }
-        let found = "the log is damaged: \(file), offset \(damage.offset): \(damage.reason)"
+        let found = "the log is damaged: \(file), offset \(damage.offset): \(damage.reason.text)"
         return switch remedy {
         case .rejoin:
             "\(found). This member rejoins with a new ID and gets the log of the others; the damaged one is kept "

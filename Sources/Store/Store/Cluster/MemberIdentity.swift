@@ -26,14 +26,14 @@ struct IdentityFiles {
         let texts = try Self.names.map { name throws(StoreError) in try bytes(name) }
         let found = texts.map { $0.flatMap { IdentityFile($0.raw) } }
         if let identity = found[0] ?? found[1] {
-            if found[0] == nil || texts[0] != texts[1] { try write(identity) }
+            if found[0] == nil || found[0] != found[1] { try write(identity) }
             return identity
         }
         let path = directory.file(Self.names[0])
         guard texts.allSatisfy({ $0 == nil }) else {
             throw .damaged(file: path, LogDamage(offset: 0, reason: .contents))
         }
-        guard try directory.segments().isEmpty else {
+        guard try !directory.names().contains(where: { Self.names.contains($0) || DamagedLog.isOfLog($0) }) else {
             throw .damaged(file: path, LogDamage(offset: 0, reason: .missing))
         }
         let identity = options.cluster?.identity ?? .alone()
@@ -51,8 +51,34 @@ struct IdentityFiles {
 
     /// Replaces both files atomically. A crash between the two does no harm, as the new identity was not used yet.
     func write(_ identity: IdentityFile) throws(StoreError) {
-        for name in Self.names { try write(identity.encoded(), to: directory.file(name)) }
+        for name in Self.names { try write(identity.encoded(isCopy: name != Self.names[0]), to: directory.file(name)) }
         try disk.syncDirectory(directory.path)
+    }
+
+    /// Records or removes the log's end. Overwrites the files, as a member must stop and start on a full disk. A crash
+    /// can tear only one of them, and ``open(_:)`` then uses the other.
+    func overwrite(_ identity: IdentityFile) throws(StoreError) {
+        let bytes = identity.encoded()
+        let copyBytes = identity.encoded(isCopy: true)
+        let fits = Self.names.allSatisfy { directory.fileBytes($0) ?? .max <= bytes.count }
+        guard fits else { return try write(identity) }
+        let first = try disk.open(directory.file(Self.names[0]))
+        defer { close(first) }
+        let copy = try disk.open(directory.file(Self.names[1]))
+        defer { close(copy) }
+        // An earlier process may have ended before it synced the copy.
+        try disk.sync(copy)
+        try disk.write(bytes.raw, to: first, at: 0)
+        try disk.sync(first)
+        try disk.write(copyBytes.raw, to: copy, at: 0)
+        try disk.sync(copy)
+    }
+
+    /// Called before the log is extended.
+    func removeLogEnd(from identity: inout IdentityFile) throws(StoreError) {
+        guard identity.logEnd != nil else { return }
+        identity.logEnd = nil
+        try overwrite(identity)
     }
 
     private func write(_ bytes: [UInt8], to path: String) throws(StoreError) {

@@ -51,7 +51,7 @@ struct SegmentMaker: Sendable {
             guard header.sequence == sequence else {
                 throw .damaged(file: path, LogDamage(offset: 16, reason: .header))
             }
-            try extend(path, descriptor, to: header.fileBytes)
+            try checkSize(path, descriptor, header)
         } catch {
             close(descriptor)
             throw error
@@ -73,13 +73,12 @@ struct SegmentMaker: Sendable {
         }
     }
 
-    /// A file that was cut short is read as if zeros followed: the scan knows what that means. A
-    /// file shorter than its mapping would stop the process.
-    private static func extend(_ path: String, _ descriptor: Int32, to bytes: Int) throws(StoreError) {
+    /// A file shorter than its mapping would also stop the process.
+    private static func checkSize(_ path: String, _ descriptor: Int32, _ header: SegmentHeader) throws(StoreError) {
         var status = stat()
         guard unsafe fstat(descriptor, &status) == 0 else { throw .last("read", path) }
-        guard status.st_size < off_t(bytes) else { return }
-        let code = posix_fallocate(descriptor, 0, off_t(bytes))
-        guard code == 0 else { throw .system(operation: "allocate", file: path, code: code) }
+        do throws(LogDamage) { try header.checkFile(bytes: Int(status.st_size)) } catch {
+            throw .damaged(file: path, error)
+        }
     }
 }

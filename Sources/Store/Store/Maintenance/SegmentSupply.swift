@@ -47,7 +47,10 @@ struct SegmentSupply {
     }
 
     /// Gives up a segment that was made ready and not used.
-    func discard(_ segment: Segment) { remove(segment.path) }
+    func discard(_ segment: Segment) {
+        // Not erased: after a power loss, the name could be back with a truncated file. One that stays is replaced.
+        do throws(StoreError) { try disk.remove(segment.path) } catch {}
+    }
 
     private func remove(_ path: String) {
         // A file that stays is removed by the next start.

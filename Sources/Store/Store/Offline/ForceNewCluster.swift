@@ -79,7 +79,7 @@ package struct ForceNewCluster {
         let found = try OfflineLog(locked: directory).replayed(takesAll: true)
         let log = found.log
         guard !finding.isAlone else {
-            try writeIdentity(log.members)
+            try writeIdentity(log.members, end: LogEnd(log.position))
             return finding.cluster
         }
         var core = found.takeCore()
@@ -87,6 +87,8 @@ package struct ForceNewCluster {
             member: identity.member, cluster: .random(in: 1 ... .max),
             revision: try core.revision.skipping(revisionsSkipped, in: directory.path))
         do throws(StoreError) {
+            var writing = identity
+            try IdentityFiles(directory: directory, disk: options.disk).removeLogEnd(from: &writing)
             var next: Segment?
             if !log.isUnopened {
                 let bytes = SegmentPlan.fileBytes(
@@ -101,15 +103,17 @@ package struct ForceNewCluster {
         } catch {
             throw LogProblem(error, in: directory.path)
         }
-        try writeIdentity(survivor.members(log))
+        let extended = try OfflineLog(locked: directory).replayed()
+        try writeIdentity(survivor.members(log), end: LogEnd(extended.log.position))
         return survivor.cluster
     }
 
     /// Has the identity name the cluster that the log names: were the log damaged, nobody else is
     /// to be asked for it, and no other number to be taken.
-    private func writeIdentity(_ members: ClusterMembers) throws(LogProblem) {
+    private func writeIdentity(_ members: ClusterMembers, end: LogEnd) throws(LogProblem) {
         var settled = identity
         (settled.initialMembers, settled.successor, settled.log) = (members, nil, .begun)
+        settled.logEnd = end
         guard settled != identity else { return }
         do throws(StoreError) {
             try IdentityFiles(directory: directory, disk: options.disk).write(settled)

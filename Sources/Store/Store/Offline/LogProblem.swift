@@ -123,6 +123,10 @@ extension LogDamage.Reason {
         case .missing: "it should be there and is not"
         case .gap: "an entry is missing"
         case .unreadable: "the disk cannot read it"
+        case .truncated: "the file is truncated"
+        case .lostEnd: "the log ends here, but more was written to it"
+        case .otherEnd: "the log did not end here at the last stop, so its files are from different times"
+        case .emptyStart: "the cluster has started without it"
         }
     }
 }

@@ -101,11 +101,10 @@ package final class OfflineLog: Sendable {
         let sequences = names.compactMap { name in
             name.hasSuffix(".log") ? UInt32(name.dropLast(4)) : nil
         }.sorted()
-        guard !sequences.isEmpty, !Set(names).isDisjoint(with: IdentityFiles.names) else {
-            throw LogProblem(
-                .unusable, path, "there is no store in this directory",
-                remedy: "Name the data directory of a member, or a snapshot")
-        }
+        let noStore = LogProblem(
+            .unusable, path, "there is no store in this directory",
+            remedy: "Name the data directory of a member, or a snapshot")
+        guard !sequences.isEmpty || names.contains(where: IdentityFiles.names.contains) else { throw noStore }
         guard !names.contains(SnapshotFiles.installation) else {
             throw LogProblem(
                 .unusable, path, "a log of another member was about to take its place",
@@ -118,22 +117,36 @@ package final class OfflineLog: Sendable {
         }
         do throws(StoreError) {
             let identity = try identity(in: path)
-            var pieces: [Piece] = []
-            for sequence in sequences {
-                let (file, bytes) = try mapWhole(path + "/" + Directory.segmentName(sequence))
-                pieces.append(Piece(sequence: sequence, file: file, range: 0..<bytes))
+            if !sequences.isEmpty || identity.log != .awaited {
+                let pieces = try sequences.map { sequence throws(StoreError) in try mapSegment(sequence, in: path) }
+                return OfflineLog(path, .directory(identity), pieces, lock)
             }
-            return OfflineLog(path, .directory(identity), pieces, lock)
         } catch {
             throw LogProblem(error, in: path)
         }
+        throw noStore
+    }
+
+    private static func mapSegment(_ sequence: UInt32, in directory: String) throws(StoreError) -> Piece {
+        let path = directory + "/" + Directory.segmentName(sequence)
+        let (file, bytes) = try mapWhole(path)
+        do throws(LogDamage) {
+            try file.withBytes { (all) throws(LogDamage) in try SegmentHeader(in: all).checkFile(bytes: bytes) }
+        } catch {
+            throw .damaged(file: path, error)
+        }
+        return Piece(sequence: sequence, file: file, range: 0..<bytes)
     }
 
     /// Reads the identity file, or else its copy.
     static func identity(in directory: String) throws(StoreError) -> IdentityFile {
         let paths = IdentityFiles.names.map { directory + "/" + $0 }
         for path in paths where OfflineFiles.exists(path) {
-            let (file, _) = try mapWhole(path)
+            let file: MappedFile
+            do throws(StoreError) { (file, _) = try mapWhole(path) } catch {
+                guard case .damaged = error else { throw error }
+                continue
+            }
             if let identity = file.withBytes({ IdentityFile($0) }) { return identity }
         }
         throw .damaged(file: paths[0], LogDamage(offset: 0, reason: .contents))
@@ -166,6 +179,14 @@ extension OfflineLog: MemberFiles {
 
     /// A checkpoint makes a start faster, and has nothing that the log lacks.
     func withCheckpoint(_ body: (RawSpan) -> Void) {}
+
+    var checkpointEnd: LogEnd? {
+        guard case .directory = source else { return nil }
+        // One that cannot be read tells nothing, as at a start.
+        do throws(StoreError) {
+            return try Self.mapWhole(path + "/checkpoint").0.withBytes { LogEnd(checkpoint: $0) }
+        } catch { return nil }
+    }
 
     func withSegment<Result>(
         _ sequence: UInt32, _ body: (RawSpan) throws(StoreError) -> Result

@@ -237,6 +237,7 @@ struct RestoredDirectory {
 struct RestoredLog {
     private let identity: IdentityFile
     private let revision: Revision
+    private let identityFiles: IdentityFiles
     private var files: RestoredFiles
     private var log: FreshLog
     /// Added so far.
@@ -247,9 +248,7 @@ struct RestoredLog {
         _ directory: Directory, _ disk: any Disk, _ identity: IdentityFile, revision: Revision, liveBytes: Int
     ) throws(StoreError) {
         (self.identity, self.revision) = (identity, revision)
-        var begun = identity
-        begun.log = .begun
-        try IdentityFiles(directory: directory, disk: disk).write(begun)
+        identityFiles = IdentityFiles(directory: directory, disk: disk)
         files = try RestoredFiles(directory, disk, liveBytes: liveBytes)
         log = FreshLog(
             in: files.newest.header, of: identity.member, members: identity.initialMembers, revision: revision)
@@ -266,6 +265,10 @@ struct RestoredLog {
     mutating func finish() throws(StoreError) -> Restoration.Made {
         if let last = log.nextWrite() { try files.execute(last) }
         try files.sync()
+        var begun = identity
+        begun.log = .begun
+        begun.logEnd = log.end
+        try identityFiles.write(begun)
         return Restoration.Made(
             cluster: identity.initialMembers.cluster, member: identity.member.number, keys: keys, revision: revision,
             bytes: files.bytes)

@@ -79,9 +79,9 @@ package struct Salvage: ~Copyable {
         let known = Self.identity(in: path)
         let problem = Self.problem(of: directory, known)
         if let problem, problem.kind != .damaged { throw problem }
-        let found = try Self.read(files, initialMembers: known?.initialMembers, in: path, progress)
+        let found = try Self.read(files, of: known, in: path, progress)
         identity = Self.identity(after: known, found)
-        report = SalvageReport(found, of: identity, files, problem)
+        report = SalvageReport(found, of: identity, files, problem, hasIdentity: known != nil)
         (self.directory, self.options, self.files) = (directory, options, files)
         self.found = found
     }
@@ -98,11 +98,13 @@ package struct Salvage: ~Copyable {
     }
 
     private static func read(
-        _ files: SalvageFiles, initialMembers: ClusterMembers?, in path: String,
+        _ files: SalvageFiles, of identity: IdentityFile?, in path: String,
         _ progress: @escaping (_ done: Int, _ of: Int) -> Void
     ) throws(LogProblem) -> SalvagedLog {
         do throws(StoreError) {
-            return try LogSalvage(of: files, initialMembers: initialMembers, progress: progress).run()
+            return try LogSalvage(
+                of: files, initialMembers: identity?.initialMembers, recordedEnd: identity?.logEnd, progress: progress
+            ).run()
         } catch {
             throw refusal(error, in: path)
         }
@@ -113,8 +115,8 @@ package struct Salvage: ~Copyable {
         do throws(StoreError) { names = try Directory.names(in: path) } catch {
             throw LogProblem(error, in: path)
         }
-        guard names.contains(where: { DamagedLog.isOfLog($0) || SalvageFolders.names.contains($0) })
-        else {
+        let others = SalvageFolders.names + IdentityFiles.names
+        guard names.contains(where: { DamagedLog.isOfLog($0) || others.contains($0) }) else {
             throw LogProblem(
                 .unusable, path, "there is no log in this directory",
                 remedy: "Name the data directory of a member")
@@ -218,7 +220,7 @@ package struct Salvage: ~Copyable {
 extension SalvageReport {
     fileprivate init(
         _ found: borrowing SalvagedLog, of identity: IdentityFile, _ files: SalvageFiles,
-        _ problem: LogProblem?
+        _ problem: LogProblem?, hasIdentity: Bool
     ) {
         (self.problem, me) = (problem, identity.member.number)
         members = found.members?.reported ?? []
@@ -226,12 +228,16 @@ extension SalvageReport {
         var count = 0
         found.core.forEachNewestVersion { _, version in count += version.isDelete ? 0 : 1 }
         keysLeft = count
-        guard problem != nil else { return }
+        guard let problem else { return }
         places = found.places.map { place in
             Place(
                 file: files.name(of: place.segment), range: place.range,
                 reason: place.reason.text, isRepaired: place.isRepaired, kinds: place.kinds,
                 revisions: place.revisions, mayHideMore: place.mayHideMore)
+        }
+        if !hasIdentity {
+            let reason = "it is lost or damaged, and nothing else tells where the log ended"
+            places.append(Place(file: problem.file, reason: reason, isRepaired: false, kinds: [], mayHideMore: true))
         }
         keys = found.lost.map {
             Key(key: $0.key, lost: $0.revision, left: $0.left, place: $0.place)

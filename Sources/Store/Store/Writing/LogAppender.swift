@@ -124,6 +124,12 @@ struct LogAppender: ~Copyable {
         } catch {}
     }
 
+    /// Records where the log ends. No other call may follow.
+    func recordStop() throws(StoreError) {
+        guard let identity = loop.stoppedIdentity(replica) else { return }
+        try IdentityFiles(directory: directory, disk: disk).overwrite(identity)
+    }
+
     /// Those who wait for an answer that will not come.
     mutating func removeUnanswered() -> [Completion] {
         let readers = cluster?.readers.map(\.completion) ?? []

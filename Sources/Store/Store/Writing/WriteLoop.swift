@@ -69,6 +69,11 @@ final class WriteLoop: Sendable {
             return turn.appender.removeUnanswered()
         }
         fail(unanswered)
+        do throws(StoreError) {
+            try turn.withLock { turn throws(StoreError) in try turn.appender.recordStop() }
+        } catch {
+            options.onFatalError(error)
+        }
     }
 
     private func start() throws(StoreError) {
