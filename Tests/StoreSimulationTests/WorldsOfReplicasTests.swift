@@ -49,6 +49,18 @@ struct WorldsOfReplicasTests {
         #expect(report.faults[.joinerDied] > 0 && report.faults[.memberPromoted] > 0)
     }
 
+    @Test(arguments: [1, 3], Seeds.of(1...4))
+    func detectsTheLossOfALogsEndAfterACleanStop(members: Int, seed: UInt64) {
+        var settings = SimulationSettings(members: members)
+        settings.stopsCleanly = true
+        settings.faults = [.crash, .powerLoss, .tornWrite]
+        settings.chaosSeconds = 60
+        let report = World(of: SimulatedReplica.self, seed: seed, settings: settings).run()
+        #expect(report.violations.map { $0.text(report.history) } == [])
+        guard Seeds.areOwn else { return }
+        #expect(report.faults[.cleanStop] > 0 && (members == 1 || report.faults[.lostEnd] > 0))
+    }
+
     private func longWorld(
         _ seed: UInt64, faults: Bool, leavesTicksOut: Bool
     ) -> SimulationReport {

@@ -34,7 +34,8 @@ struct Options {
         usage: simulate [--seeds N] [--seed S] [--trace] [--members 1|3|5] [--seconds N]
                         [--only FAULT]... [--without FAULT]... [--defect NAME] [--gate]
                         [--history FILE] [--current FILE] [--reference] [--busy] [--long]
-                        [--dense] [--full-disk] [--slow-disks] [--grow] [--every-tick] [--list]
+                        [--dense] [--full-disk] [--slow-disks] [--grow] [--clean-stops]
+                        [--every-tick] [--list]
           --seeds N       how many worlds to run (100; 1 with --seed)
           --seed S        the first seed (a fresh one)
           --trace         prints all that happens
@@ -58,6 +59,8 @@ struct Options {
                           crashes once: writes must go on
           --grow          worlds in which one member grows to five and shrinks again, while new
                           members die at any step
+          --clean-stops   members are also stopped in good order, and may then lose the end of
+                          their logs, which they must detect
           --every-tick    leaves out no ticks of members, and sees whether those that come to
                           nothing do (slow)
           --reference     a plain store made to try the simulator, instead of the real one
@@ -85,6 +88,7 @@ struct Options {
     var isFullDisk = false
     var hasSlowDisks: Bool = false
     var grows = false
+    var stopsCleanly: Bool = false
 
     init(_ arguments: [String]) throws {
         var rest = arguments[...]
@@ -109,6 +113,7 @@ struct Options {
             case "--full-disk": isFullDisk = true
             case "--slow-disks": hasSlowDisks = true
             case "--grow": grows = true
+            case "--clean-stops": stopsCleanly = true
             case "--every-tick": isEveryTick = true
             default: throw UsageError(reason: "\(name) is not known")
             }
@@ -118,6 +123,9 @@ struct Options {
         }
         guard !grows || members == nil && !isReference && !isFullDisk && !isLong && !isBusy else {
             throw UsageError(reason: "--grow has its own members and clients, and needs the real store")
+        }
+        guard !stopsCleanly || !grows && !isFullDisk && !hasSlowDisks && !isReference else {
+            throw UsageError(reason: "--clean-stops needs the ordinary or long worlds of the real store")
         }
         guard !isFullDisk || members ?? 3 >= 3 else { throw UsageError(reason: "--full-disk needs 3 members or more") }
         guard !hasSlowDisks || members ?? 3 >= 3 && !isReference && !isFullDisk && !grows && !isLong && !isBusy else {
@@ -167,6 +175,7 @@ struct Options {
         }
         if !isLong, !isDense { settings.drawPace(seed: seed) }
         settings.leavesTicksOut = !isEveryTick
+        settings.stopsCleanly = stopsCleanly
         settings.faults = (only.isEmpty ? settings.faults : only).subtracting(without)
         return settings
     }

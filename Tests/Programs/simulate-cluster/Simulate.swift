@@ -99,7 +99,7 @@ struct Simulate<Machine: SimulatedMachine> {
         let kind =
             (options.isLong ? " --long" : "") + (options.isDense ? " --dense" : "")
             + (options.isFullDisk ? " --full-disk" : "") + (options.grows ? " --grow" : "")
-            + (options.hasSlowDisks ? " --slow-disks" : "")
+            + (options.hasSlowDisks ? " --slow-disks" : "") + (options.stopsCleanly ? " --clean-stops" : "")
         print(
             "again: tools/simulate --seed \(seed) --trace\(kind)\(members)\(seconds)\(defect)"
                 + faults.joined())

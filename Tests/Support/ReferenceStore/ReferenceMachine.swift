@@ -69,6 +69,7 @@ package struct ReferenceMachine: SimulatedMachine {
         case .disk(_, .failed): effects.halt = .diskFailed
         case .request(let number, let request): ask(number, request, &effects)
         case .injectDifference: break
+        case .stop: effects.halt = .stopped(nil)
         }
         log.flush(&effects)
         if log.isFull { effects.halt = .broken("the log is full") }

@@ -41,6 +41,7 @@ enum DiskDone {
     case installed
     case recovered
     case setAside
+    case stopped(StoppedLog)
 }
 
 extension ReplicaProcess {
@@ -98,6 +99,7 @@ extension ReplicaProcess {
         case .installed: try recordInstalled()
         case .recovered: try recordRecovered()
         case .setAside: recordSetAside()
+        case .stopped(let log): recordStopped(at: log)
         }
     }
 

@@ -35,7 +35,8 @@ extension ReplicaProcess {
 
     private var isIdle: Bool {
         guard let running else { return false }
-        return !isHalted && !isEnding && running.loop.isIdle && identityWork.underway.isEmpty && found == nil
+        return !isHalted && !isStopping && !isEnding && running.loop.isIdle && identityWork.underway.isEmpty
+            && found == nil
             && inputs.isEmpty && !isSynced && commands.isEmpty && blocked.isEmpty && !isDiskFull
             && nextBytes == nil && changes.isEmpty && questions.isEmpty && !snapshot.isInstalling
             && !snapshot.isServing(tickCount) && isMaintenanceDone

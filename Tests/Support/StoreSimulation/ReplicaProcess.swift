@@ -46,6 +46,8 @@ final class ReplicaProcess {
     /// The effects for the world.
     var out = StoreSimulator.Effects()
     var isHalted = false
+    /// Whether it was asked to stop. It then accepts no more inputs but those of its disk.
+    var isStopping: Bool = false
 
     var identity: IdentityFile
     var identityWork = IdentityWork()
@@ -169,6 +171,7 @@ final class ReplicaProcess {
             if isHalted { return }
             try writeAndMaintain()
             try updateStatus()
+            continueStopping()
         } catch {
             end(after: error)
         }
@@ -246,7 +249,7 @@ final class ReplicaProcess {
 
     /// The recovered data is known to be durable.
     func recordRecovered() throws(StoreError) {
-        guard recordBegun() else { return }
+        guard removeLogEnd(), recordBegun() else { return }
         try startReplica()
     }
 
@@ -281,6 +284,7 @@ final class ReplicaProcess {
             tickCount += 1
             retryBlocked()
             guard !isEnding else { return }
+            guard !isStopping else { break }
             // A process that is late executes some of the missed ticks, but not all.
             guard randomSettings.takesRounds ? ticksWaiting < boot.electionTicks / 2 : inputs.isEmpty,
                 randomSettings.takesRounds || !isSynced
@@ -294,8 +298,9 @@ final class ReplicaProcess {
             #else
                 preconditionFailure("difference \(number) needs a build with FAULT_INJECTION")
             #endif
+        case .stop: isStopping = true
         default:
-            guard inputs.count < Limits.inputsMax else { break }
+            guard !isStopping, inputs.count < Limits.inputsMax else { break }
             inputs.append(Waiting(input: input, frame: Self.frame(input)))
         }
         try drain()
@@ -356,7 +361,7 @@ final class ReplicaProcess {
             _ = running.loop.receive(frame, &running.replica, &core, &effects)
             try performActions()
         case .request(let number, let request): try receive(request, number)
-        case .disk, .injectDifference: break
+        case .disk, .injectDifference, .stop: break
         }
     }
 
@@ -366,7 +371,7 @@ final class ReplicaProcess {
         case .tick: try tick(hasSpace: false)
         case .request(let number, .hangUp): try receive(.hangUp, number)
         case .request(let number, let request): refuse(number, request, because: "noSpace")
-        case .message, .disk, .injectDifference: break
+        case .message, .disk, .injectDifference, .stop: break
         }
     }
 

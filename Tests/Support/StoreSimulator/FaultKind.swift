@@ -17,6 +17,7 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     /// A member crashes that has just voted or become a candidate.
     case voterCrash = "crash of a voter"
     case rollingUpgrade = "rolling upgrade"
+    case cleanStop = "clean stop"
     case snapshotInterrupted = "snapshot install interrupted"
     // Disk
     case powerLoss = "crash that loses what was not synced"
@@ -24,6 +25,8 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     case bitRot = "bit rot"
     case lostWrite = "lost write"
     case misdirectedWrite = "misdirected write"
+    /// The end of a log is cut, overwritten or deleted after a clean stop.
+    case lostEnd = "lost end of a log"
     case writeFails = "EIO on write"
     case syncFails = "EIO on sync"
     case diskFull = "disk full"

@@ -57,7 +57,9 @@ struct FaultPlan {
         injectsDifferences =
             possible.contains(.stateDiverged) && settings.members > 2
             && memoryRandom.chance(permille: 400)
-        possible.removeAll { [.stateDiverged, .initialMemberLost, .rejoined, .joinerDied].contains($0) }
+        possible.removeAll {
+            [.stateDiverged, .initialMemberLost, .rejoined, .joinerDied, .cleanStop, .lostEnd].contains($0)
+        }
         let permille = random.pick([100, 250, 500, 800])
         let chosen = possible.filter { _ in random.chance(permille: permille) }
         kinds = chosen

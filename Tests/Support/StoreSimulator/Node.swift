@@ -247,6 +247,9 @@ extension World {
         case .removed:
             guard node.isLeaving || node.isBeingReplaced else { return broken(node, reason) }
             end(node)
+        case .stopped(let log):
+            end(node)
+            restart(node, stoppedAt: log)
         case .broken: broken(node, reason)
         }
     }
@@ -272,6 +275,9 @@ extension World {
         let before = node.status
         guard status != before else { return }
         node.status = status
+        if node.disk.memberWithLostEnd == member {
+            violations.append(.invariant("\(member) has not noticed that its log has lost its end"))
+        }
         if status.isParticipating { node.hasParticipated = true }
         if status.term > before.term, before.term > 0 { recordCampaign(node, in: status.term) }
         if status.isLeader, status.term != before.term || !before.isLeader {

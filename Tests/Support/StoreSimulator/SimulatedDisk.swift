@@ -59,6 +59,8 @@ package final class SimulatedDisk {
     var failsNextSync = false
     var losesNextWrite = false
     var misdirectsNextWrite = false
+    /// The member whose log was damaged after a clean stop.
+    var memberWithLostEnd: MemberNumber?
 
     /// A write that can already be read, as from a system's cache, but has not been executed.
     private var shown: (file: File, offset: Int, before: [UInt8])?
@@ -250,9 +252,32 @@ package final class SimulatedDisk {
 
     func wipe() {
         shown = nil
+        memberWithLostEnd = nil
         (files, durableFiles) = ([:], [:])
         unsyncedNames.removeAll()
         (losesNextWrite, misdirectsNextWrite) = (false, false)
+    }
+
+    /// Cuts, zeroes, overwrites or deletes the end of a log, or flips a bit there. Returns whether the log has changed.
+    func damage(_ log: StoppedLog, _ random: inout SeededRandom) -> Bool {
+        guard let file = files[log.file] else { return false }
+        let start = log.bytes - 1 - random.below(min(log.bytes, random.pick([50, 2000, log.bytes])))
+        var bytes = file.bytes
+        switch random.below(5) {
+        case 0: bytes.removeLast(bytes.count - start)
+        case 1: bytes.replaceSubrange(start..., with: repeatElement(0, count: bytes.count - start))
+        case 2: for place in start..<min(log.bytes + 64, bytes.count) { bytes[place] = UInt8(random.below(256)) }
+        case 3: bytes[start] ^= 1 << UInt8(random.below(8))
+        default:
+            files[log.file] = nil
+            durableFiles[log.file] = nil
+            return true
+        }
+        guard bytes.prefix(log.bytes) != file.bytes.prefix(log.bytes) else { return false }
+        file.bytes = bytes
+        file.stale.removeAll()
+        file.writtenEnd = min(file.writtenEnd, bytes.count)
+        return true
     }
 
     /// Flips a bit of synced data. Returns its position, if there is any data.

@@ -152,6 +152,8 @@ package enum Input: Sendable {
     case request(RequestNumber, Request)
     /// Changes a part of the state in its memory.
     case injectDifference(choosing: Int)
+    /// Asks it to stop in good order.
+    case stop
 }
 
 package enum Request: Sendable {
@@ -204,6 +206,17 @@ package enum DiskError: Error, Hashable, Sendable {
     case missing
 }
 
+/// The newest file of a log after a clean stop, and the number of bytes in use.
+package struct StoppedLog: Hashable, Sendable {
+    package var file: String
+    package var bytes: Int
+
+    package init(file: String, bytes: Int) {
+        self.file = file
+        self.bytes = bytes
+    }
+}
+
 /// Why a process ends itself.
 package enum Halt: Hashable, Sendable {
     /// A disk command failed; the process is restarted after a reboot of its machine.
@@ -214,6 +227,8 @@ package enum Halt: Hashable, Sendable {
     case differs(String)
     /// It has abandoned its ID: it must be restarted with this one and the data on its disk.
     case givenUp(MemberNumber, AbandonCause)
+    /// It was asked to stop. With a log, it promises to detect any damage of that log.
+    case stopped(StoppedLog?)
     /// It was removed from the cluster.
     case removed
     /// It detected a violated invariant: always a violation.

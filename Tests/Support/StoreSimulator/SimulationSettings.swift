@@ -33,6 +33,9 @@ package struct SimulationSettings: Sendable {
     /// Whether every sync takes three election timeouts.
     package private(set) var hasSlowDisks: Bool = false
 
+    /// Whether members are also stopped in good order, after which their logs may lose their ends.
+    package var stopsCleanly: Bool = false
+
     /// Whether the operator grows the cluster to all nodes and shrinks it to one, again and again.
     package private(set) var grows = false
 

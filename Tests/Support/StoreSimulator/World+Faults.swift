@@ -23,7 +23,7 @@ extension World {
             changeMembership(kind)
         // These have their own schedules.
         case .snapshotInterrupted, .leaderIsolation, .stateDiverged, .voterCrash, .initialMemberLost, .rejoined,
-            .joinerDied:
+            .joinerDied, .cleanStop, .lostEnd:
             break
         }
     }

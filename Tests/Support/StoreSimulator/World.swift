@@ -116,6 +116,7 @@ package final class World {
         if plan.contests { queue.add(.contest, at: after(3_000_000)) }
         if settings.fullDisk != nil { queue.add(.keepDiskFull, at: after(1_000_000)) }
         if settings.hasSlowDisks { queue.add(.keepDisksSlow, at: after(1_000_000)) }
+        if settings.stopsCleanly { queue.add(.stopCleanly, at: after(1_000_000)) }
         if plan.deposes { queue.add(.isolateLeader, at: after(3_000_000)) }
         if plan.injectsDifferences {
             let rest = memoryRandom.between(3...9) * 1_000_000
@@ -154,6 +155,7 @@ package final class World {
         case .relief(let relief): relieve(relief)
         case .upgrade(let index): upgrade(nodes[index])
         case .secondCrash(let index, let incarnation): crashAgain(nodes[index], incarnation)
+        case .stopCleanly: stopCleanly()
         case .swapAway: swapAway()
         case .isolateLeader: isolateLeader()
         case .injectDifference: injectDifference()

@@ -17,6 +17,7 @@ enum WorldEvent {
     case nemesis
     case relief(FaultEnd)
     case upgrade(node: Int)
+    case stopCleanly
     case swapAway
     case isolateLeader
     /// A fault changes a member's state in memory.
