@@ -99,7 +99,8 @@ package struct IdentityFile: Equatable, Sendable {
             bytes.append(integer: member.number)
             bytes.append(integer: incarnation)
         }
-        bytes += LogEnd.encoded(logEnd, after: initialMembers, isCopy: isCopy)
+        let version = bytes[7]
+        bytes += LogEnd.encoded(logEnd, after: initialMembers, version: version, isCopy: isCopy)
         bytes.store(crc32c(bytes.raw.extracting(12..<bytes.count)), at: 8)
         return bytes
     }
@@ -107,6 +108,9 @@ package struct IdentityFile: Equatable, Sendable {
     /// Reads the file; nil if it is not what was written.
     package init?(_ bytes: RawSpan) {
         guard bytes.byteCount >= Self.firstHeaderBytes else { return nil }
+        if let version = LogEnd.version(inIdentity: bytes), version != bytes.integer(at: 7, as: UInt8.self) {
+            return nil
+        }
         switch bytes.integer(at: 0, as: UInt64.self) {
         case Self.magic: self.init(bytes, headerBytes: Self.headerBytes)
         case Self.magic3: self.init(bytes, headerBytes: Self.thirdHeaderBytes)
@@ -151,6 +155,6 @@ package struct IdentityFile: Equatable, Sendable {
             incarnations[member] = bytes.integer(at: offset + 8, as: UInt64.self)
         }
         self.log = log
-        logEnd = LogEnd(afterMembers: bytes.extracting(end..<bytes.byteCount))
+        logEnd = LogEnd(inIdentity: bytes)
     }
 }

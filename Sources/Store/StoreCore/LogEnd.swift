@@ -28,8 +28,9 @@ package struct LogEnd: Equatable, Sendable {
 // skip them.
 //
 //    0  u32  segment (0: the end is unknown)     16  u32  checksum
-//    4  u32  offset                              20  u32  1 in the copy of a file with an end, else 0
-//    8  u64  tag                                 24  u64  tag
+//    4  u32  offset                              20  u16  1 in the copy of a file with an end, else 0
+//    8  u64  tag                                 22  u16  the format version, here under the checksum
+//                                                24  u64  tag
 //
 // An earlier version rewrites both files if they differ, so it removes the end before it extends the log.
 extension LogEnd {
@@ -38,7 +39,7 @@ extension LogEnd {
     private static let tag: UInt64 = 0xFF00
 
     /// Returns the members, followed by the end. The length does not depend on whether there is one.
-    static func encoded(_ end: LogEnd?, after members: ClusterMembers, isCopy: Bool) -> [UInt8] {
+    static func encoded(_ end: LogEnd?, after members: ClusterMembers, version: UInt8, isCopy: Bool) -> [UInt8] {
         var bytes = members.encoded()
         let count = bytes.raw.integer(at: 8, as: UInt64.self)
         bytes.store(count + 2, at: 8)
@@ -46,15 +47,23 @@ extension LogEnd {
         bytes.append(integer: UInt32(end?.offset ?? 0))
         bytes.append(integer: tag)
         bytes.append(integer: end?.checksum ?? 0)
-        bytes.append(integer: UInt32(isCopy && end != nil ? 1 : 0))
+        bytes.append(integer: UInt16(isCopy && end != nil ? 1 : 0))
+        bytes.append(integer: UInt16(version))
         bytes.append(integer: tag)
         return bytes
     }
 
-    /// Returns nil if the members are not followed by an end.
-    init?(afterMembers bytes: RawSpan) {
+    /// The format version that an identity file repeats in its last bytes; nil if an earlier version has written it.
+    static func version(inIdentity bytes: RawSpan) -> UInt8? {
+        let start = bytes.byteCount - byteCount
+        guard start >= 0, bytes.integer(at: start + 24, as: UInt64.self) == tag else { return nil }
+        return bytes.integer(at: start + 22, as: UInt8.self)
+    }
+
+    /// Returns nil if an identity file records no end.
+    init?(inIdentity bytes: RawSpan) {
+        guard Self.version(inIdentity: bytes) != nil else { return nil }
         let start = bytes.byteCount - Self.byteCount
-        guard start >= 0, bytes.integer(at: start + 24, as: UInt64.self) == Self.tag else { return nil }
         segment = bytes.integer(at: start, as: UInt32.self)
         offset = Int(bytes.integer(at: start + 4, as: UInt32.self))
         checksum = bytes.integer(at: start + 16, as: UInt32.self)
