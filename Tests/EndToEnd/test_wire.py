@@ -33,6 +33,25 @@ def test_several_documents_come_back_the_same_through_files_and_pipes(tmp_path):
     assert out("inspect", "-f", packed) == out("inspect", stdin=many)
 
 
+@pytest.mark.parametrize("kind, field", [("example.com/v1 Thing", "z"), ("v1 ConfigMap", "data"), ("v1 ConfigMap", "z")])
+def test_decode_reads_whatever_encode_accepts(kind, field):
+    version, kind = kind.split()
+    head = f"apiVersion: {version}\nkind: {kind}\nmetadata: {{name: a}}\n{field}:\n  z: "
+    limit = 3 << 20
+    values = ["x" * size for size in (limit // 2 + 9, limit - 300, limit - 90, limit - 70, limit, 4 << 20)]
+    # JSON may spell this character with six bytes.
+    values += ["<" * (limit // 6 + size) for size in (-300, 0)]
+    values += ["[" * depth + "]" * depth for depth in (98, 99, 100, 125, 126, 127, 128)]
+    statuses = set()
+    for value in ["small", *values]:
+        done = wire("encode", "--gzip", "--validate=ignore", stdin=(head + value).encode())
+        statuses.add(done.returncode)
+        if done.returncode == 0:
+            decoded = wire("decode", stdin=done.stdout)
+            assert decoded.returncode == 0, (len(value), value[0], decoded.stderr[:300])
+    assert statuses == {0, 65}
+
+
 def test_one_object_is_what_kubernetes_writes():
     pod = out("encode", stdin=POD)
     assert pod[:4] == b"k8s\0"

@@ -43,13 +43,17 @@ struct Encode: ParsableCommand {
     }
 
     private func encode(_ manifest: Manifest) throws -> [UInt8] {
-        guard !manifest.isProtobuf else { return manifest.bytes }
+        guard !manifest.isProtobuf else {
+            try checking(manifest) { _ = try manifest.json() }
+            return manifest.bytes
+        }
         guard !manifest.isEncrypted else {
             throw CommandError(.data, "\(manifest.origin.documentPlace): \(Manifest.encryptionProblem)")
         }
         guard !manifest.identity.isCustom || Schema.kind(manifest.identity.apiVersion, manifest.identity.kind) != nil
         else {
             try report(manifest.duplicateIssues, of: manifest)
+            try checking(manifest) { _ = try Value(json: manifest.bytes) }
             return Frames.envelope(json: manifest.bytes, of: manifest.identity)
         }
         let read: DecodedObject
@@ -59,8 +63,22 @@ struct Encode: ParsableCommand {
         }
         let duplicates: [String] = manifest.duplicateIssues
         try report(duplicates + read.issues.map(\.text).filter { !duplicates.contains($0) }, of: manifest)
-        do { return try WrittenFields.encode(read, source: manifest.bytes) } catch {
-            throw CommandError(.data, "\(manifest.origin.documentPlace): \(error)")
+        return try checking(manifest) {
+            // The record of the written fields adds to the object's size and depth.
+            let bytes: [UInt8] = try WrittenFields.encode(read, source: manifest.bytes)
+            guard bytes.count <= InputLimits.objectBytesMax else { throw DecodeError.tooBig }
+            if let source = try WrittenFields.sourceWithUnknownFields(of: bytes) {
+                _ = try ObjectCodec.decode(source, .json)
+            }
+            return bytes
+        }
+    }
+
+    /// Runs a step that `decode` takes too, so that an object which it would reject is not written.
+    private func checking<Outcome>(_ manifest: Manifest, _ step: () throws -> Outcome) throws -> Outcome {
+        do { return try step() } catch {
+            let problem: String = (error as? DecodeError)?.explanation ?? "\(error)"
+            throw CommandError(.data, "\(manifest.origin.documentPlace): \(problem)")
         }
     }
 
