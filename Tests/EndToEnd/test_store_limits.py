@@ -4,8 +4,9 @@ import re
 
 import pytest
 
+from api_requests import request
 from kubectl import Kubectl
-from plane import ControlPlane
+from plane import API_ONLY, ControlPlane
 from waiting import eventually
 
 
@@ -47,3 +48,16 @@ def test_a_full_store_is_read_and_emptied_and_takes_more_at_once(full):
     assert not is_full(full)
     assert create(full, "again", 1_000).returncode == 0
     eventually(lambda: "the store takes everything again" in (full.plane.folder / "stderr.txt").read_text())
+
+
+@pytest.mark.parametrize("backend", ["log", "etcd"])
+def test_a_name_that_is_too_long_for_a_key_is_a_client_error(tmp_path, etcd, backend):
+    plane = ControlPlane(tmp_path, *API_ONLY, *(("--etcd-servers", etcd().urls) if backend == "etcd" else ())).start()
+    group = "/apis/rbac.authorization.k8s.io/v1"
+    for path in (f"{group}/clusterroles", f"{group}/namespaces/default/roles"):
+        assert request(plane, "POST", path, {"metadata": {"name": "x" * 16_000}})[0] == 201
+        name = "x" * 20_000
+        for method, target in (("POST", path), ("PUT", f"{path}/{name}")):
+            status, response = request(plane, method, target, {"metadata": {"name": name}})
+            assert status == 413 and "the name is too long" in response["message"]
+        assert [request(plane, method, f"{path}/{name}")[0] for method in ("GET", "DELETE")] == [404, 404]

@@ -20,6 +20,11 @@ extension APIError {
         case .tooLarge:
             self = APIError(code: 413, reason: .requestEntityTooLarge, message: "etcdserver: request is too large")
                 .triggered(by: .storeLimit)
+        case .unusableKey:
+            self = APIError(
+                code: 413, reason: .requestEntityTooLarge,
+                message: "the name is too long for a storage key of \(StoreLimits.keyBytesMax) bytes: use a shorter one"
+            )
         case .noSpace: self = failure("etcdserver: mvcc: database space exceeded", .storeFull)
         case .noLeader: self = failure("etcdserver: no leader", .storeUnavailable)
         case .outcomeUnknown: self = failure("etcdserver: request timed out", .storeOutcomeUnknown)
@@ -28,7 +33,7 @@ extension APIError {
         case .unsupported:
             self = .serviceUnavailable(
                 "a member of the cluster has an earlier version, which cannot store atomic batches: upgrade it first")
-        case .conflict, .duplicateKey, .unusableKey, .locked, .damaged, .differs, .removed, .system:
+        case .conflict, .duplicateKey, .locked, .damaged, .differs, .removed, .system:
             self = .internalError("the store cannot do this: \(error)")
         }
     }
