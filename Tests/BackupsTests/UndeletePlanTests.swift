@@ -26,7 +26,7 @@ struct UndeletePlanTests {
         let related = plan.related
         plan.begin(live: live.filter { related.contains($0.key) })
         let rejected = command.list("rejected")
-        var lines: [String] = []
+        var lines: [String] = plan.unreadable.map { "refused for \($0.name)" }
         while case let families = plan.nextFamilies(), !families.isEmpty {
             lines.append("create " + families.map { $0.map(\.name).joined(separator: "+") }.joined(separator: ", "))
             for family in families {

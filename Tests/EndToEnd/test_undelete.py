@@ -6,6 +6,7 @@ import pathlib
 
 import pytest
 
+from encryption import write
 from kubectl import Kubectl
 from members import ask, connect
 from plane import ControlPlane
@@ -254,6 +255,35 @@ def test_only_cluster_administrators_may_undelete(cluster):
     for role, status in (("store", 403), ("admin", 403), ("cluster-admin", 400)):
         cluster.kubectl("create", "clusterrolebinding", f"nobody-{role}", f"--clusterrole={role}", "--user=nobody")
         assert statuses() == [status, status]
+
+
+@pytest.mark.parametrize("remedy", ["old key", "new Secret"])
+def test_nothing_comes_back_without_a_secret_that_cannot_be_read(tmp_path, remedy):
+    keys, shop = tmp_path / "keys.json", "/api/v1/namespaces/shop"
+    write(keys, "one", identity=True)
+    cluster = Cluster(ControlPlane(tmp_path, f"--encryption-provider-config={keys}").start(), tmp_path)
+
+    def restart(*names):
+        assert cluster.plane.stop() == 0
+        write(keys, *names, identity=True)
+        cluster.plane.start()
+
+    cluster.create("/api/v1/namespaces", "shop")
+    cluster.create(f"{shop}/secrets", "db", cluster.create(f"{shop}/configmaps", "operator"))
+    cluster.snapshot()
+    cluster.delete(shop)
+    restart("two")
+    for words in ([], ["--dry-run"], ["configmap/operator"]):
+        done = cluster.run("-n", "shop", *words)
+        assert done.returncode == 1 and "Nothing was undeleted, since secrets/db" in done.stderr
+        assert cluster.is_gone(shop)
+    if remedy == "old key":
+        restart("two", "one")
+    else:
+        cluster.create("/api/v1/namespaces", "shop")
+        cluster.create(f"{shop}/secrets", "db")
+    results = cluster.undelete("-n", "shop")
+    assert (results["operator"], results["db"]) == ("restored", "restored" if remedy == "old key" else "exists")
 
 
 def test_on_etcd_with_a_family_that_exceeds_a_transaction(etcd, tmp_path):

@@ -47,6 +47,12 @@ package struct Undelete {
 
     /// - Parameter progress: Gets the number of objects that are left.
     package mutating func run(progress: (Int) -> Void) async throws {
+        if let first = plan.unreadable.first {
+            let others = plan.unreadable.count > 1 ? " and \(plan.unreadable.count - 1) more" : ""
+            throw BackupError(
+                "Nothing was undeleted, since \(first.text)\(others) cannot be read: add the old key to the server's "
+                    + "EncryptionConfiguration or, if it is lost, create the missing objects yourself")
+        }
         while case let families = plan.nextFamilies(), !families.isEmpty {
             try await create(families, progress)
             if !isDryRun {

@@ -29,6 +29,9 @@ struct UndeletePlan: Sendable {
     /// The selected objects that have no outcome yet.
     private(set) var pending: Set<EntryKey> = []
     private(set) var outcomes: [EntryKey: UndeleteOutcome] = [:]
+    /// Missing objects that cannot be read. With any of them, nothing comes back: a workload without its Secret may
+    /// generate another one, which no later undelete replaces.
+    private(set) var unreadable: [EntryKey] = []
     private var keysByUID: [String: EntryKey] = [:]
 
     /// Selects the named objects, their contents, their dependents, and what these cannot exist without.
@@ -71,8 +74,10 @@ struct UndeletePlan: Sendable {
     /// Objects beside the selected ones that cannot be read, so that their owners are not known.
     private var possibleDependents: [EntryKey] {
         let namespaces = Set(pending.map(\.namespace))
-        return objects.filter { $1.problem != nil && namespaces.contains($0.namespace) && !pending.contains($0) }.map(
-            \.key)
+        let isEverywhere: Bool = selection.namespaces == nil
+        return objects.filter { key, object in
+            object.problem != nil && (isEverywhere || namespaces.contains(key.namespace)) && !pending.contains(key)
+        }.map(\.key)
     }
 
     /// What comes back with an object if it is missing. A namespace comes back only for a named object.
@@ -87,10 +92,14 @@ struct UndeletePlan: Sendable {
     /// - Parameter live: The current state of those ``related`` objects that exist.
     mutating func begin(live: [EntryKey: ObjectOutline]) {
         for (key, outline) in live { objects[key, default: EntryState()].live = outline }
-        let unreadable = possibleDependents
+        let possibleDependents = possibleDependents
         let wanted = pending.filter { live[$0] == nil && objects[$0]?.saved?.exclusion == nil }
         pending.formUnion(wanted.flatMap(requirements).filter { live[$0] == nil && objects[$0] != nil })
-        for key in unreadable where live[key] == nil && !pending.contains(key) {
+        let missing = pending.union(possibleDependents).filter { key in
+            objects[key]?.problem != nil && live[key]?.isBeingDeleted ?? true
+                && !ObjectOutline.transientCollections.contains(key.collection)
+        }
+        for key in possibleDependents where live[key] == nil && !pending.contains(key) {
             record(UndeleteOutcome(.skipped, "it may be a dependent, but \(objects[key]?.problem ?? "")"), for: key)
         }
         for (key, namespace) in referrers where live[key] == nil && !pending.contains(key) {
@@ -99,6 +108,9 @@ struct UndeletePlan: Sendable {
         }
         for key in pending { if let outcome = ownObstacle(of: key) { record(outcome, for: key) } }
         settle()
+        guard !pending.isEmpty, !missing.isEmpty else { return }
+        unreadable = missing.sorted()
+        pending = []
     }
 
     mutating func record(_ outcome: UndeleteOutcome, for key: EntryKey) {
