@@ -77,6 +77,29 @@ struct StartRulesTests {
         #expect(refused { try served.check(cluster: "b") } == "d/log")
     }
 
+    @Test func noKeyOfAClusterIsGenerated() throws {
+        func missing(_ rules: StartRules) -> [String] {
+            ServedRecord.KeyFile.allCases.compactMap { file in
+                refused { try rules.checkKeyFiles { $0 != rules.path(of: file) } }
+            }
+        }
+        let both = ["d/pki/ca.crt", "d/pki/sa.key"]
+        #expect(missing(try rules(nil, "log")) == [], "the empty record permits it")
+        #expect(missing(try rules(.log, "log")) == both)
+        var found = try rules(nil, "log")
+        found.record = ServedRecord(
+            inferredFrom: DirectoryContents(hasLog: true, hasEtcdCopy: false, hasKubeconfig: false))
+        #expect(missing(found) == both)
+        found.record.keyFiles = ServedRecord.KeyFile.allCases
+        #expect(missing(found) == both + ["d/pki/front-proxy-ca.key"])
+        found.plan = try rules(nil, "join").plan
+        #expect(missing(found) == both)
+        found.isSigningKeyGiven = true
+        #expect(missing(found) == ["d/pki/ca.crt"])
+        found.record.backend = .log
+        #expect(missing(found) == both)
+    }
+
     @Test func aSigningKeyMayBeReplacedButNotDropped() throws {
         var served = try rules(.log, "log")
         served.record.signingKey = "a"

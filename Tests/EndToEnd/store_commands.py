@@ -28,3 +28,8 @@ def fail(*words, stdin=""):
 
 def verified(path):
     return json.loads(succeed("verify", path, "--json"))
+
+
+def permit_new_keys(data):
+    """What an operator does whose cluster has lost its keys."""
+    (data / "served.json").write_text("{}")

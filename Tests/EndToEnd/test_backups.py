@@ -60,9 +60,7 @@ def test_the_runbook_from_backup_to_restore(tmp_path):
         with Runbook(shell, PAGE, "Restore a cluster") as book:
             server = book.serve()
         assert shell.run(f"kubectl -s {server.url} get secret db -o jsonpath={{.data.password}}") == "eA=="
-        assert "differs" not in (tmp_path / "server-1.txt").read_text()
-        shell.run("mkdir -p other/pki; cp saved/pki/ca.key other/pki/sa.key")
-        assert "sa.key differs" in shell.run("martlet store restore monday.snap.gz --data-dir other 2>&1")
+        assert "copy the cluster's pki/" in shell.run("martlet store restore monday.snap.gz --data-dir other")
         with pytest.raises(AssertionError, match="--encryption-provider-config is missing"):
             shell.serve("martlet serve --listen 127.0.0.1:0 --data-dir other")
 
@@ -90,6 +88,7 @@ def test_a_forgotten_member_of_an_earlier_restore_cannot_undo_the_next(tmp_path)
     source.stop()
     members = Members(tmp_path, 3, QUIET)
     forgotten = members.planes[2]
+    shutil.copytree(source.data / "pki", members.planes[0].data / "pki")
 
     def restore():
         for member in members.planes:
@@ -117,6 +116,7 @@ def test_three_members_are_restored_twice_and_save_nothing_stale(tmp_path):
     source.stop()
     flags = ("--snapshot-interval=2s", f"--snapshot-dir={shared}", "--snapshot-retention=1")
     members = Members(tmp_path, 3, QUIET, *flags)
+    shutil.copytree(source.data / "pki", members.planes[0].data / "pki")
 
     def restore():
         for member in members.planes:

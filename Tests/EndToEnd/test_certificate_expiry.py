@@ -58,11 +58,15 @@ def test_a_ca_is_reported_and_renewed(tmp_path, library, first_start, line):
 
 def test_the_metrics_show_the_certificate_in_use(tmp_path):
     key, certificate = make_key_and_certificate(tmp_path, "old")
+    (tmp_path / "data/pki").mkdir(parents=True)
+    renewed = make_authority(tmp_path, "new")
+    (tmp_path / "data/pki/ca.crt").write_text(certificate.read_text() + renewed[0].read_text())
+    shutil.copy(key, tmp_path / "data/pki/ca.key")
     plane = ControlPlane(
         tmp_path, *API_ONLY, "--tls-cert-file", certificate, "--tls-private-key-file", key,
         "--kubelet-client-certificate", certificate, "--kubelet-client-key", key,
     ).start()
-    for new, old in zip(make_authority(tmp_path, "new"), (certificate, key), strict=True):
+    for new, old in zip(renewed, (certificate, key), strict=True):
         shutil.copyfile(new, old)
     plane.process.send_signal(signal.SIGHUP)
     eventually(lambda: samples(plane.curl("/metrics")[1])["serving"] == 7)

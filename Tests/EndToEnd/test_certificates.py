@@ -5,8 +5,12 @@ import signal
 import socket
 import ssl
 import subprocess
+import urllib.request
+
+import pytest
 
 from api_requests import as_administrator
+from certificates import make_authority, sign
 from clocks import DAY_SECONDS, Clocks
 from clocks import library as library
 from config_maps import create
@@ -40,6 +44,9 @@ def test_without_the_key_of_the_ca_the_server_goes_on(tmp_path):
 def test_replaced_files_are_read_again_and_the_administrator_gets_a_new_certificate(tmp_path, library):
     (key, certificate), (new_key, new_certificate) = (
         make_key_and_certificate(tmp_path, name) for name in ("old", "new"))
+    (tmp_path / "data/pki").mkdir(parents=True)
+    (tmp_path / "data/pki/ca.crt").write_text(certificate.read_text() + new_certificate.read_text())
+    shutil.copy(key, tmp_path / "data/pki/ca.key")
     plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler", "--tls-cert-file", certificate,
                          "--tls-private-key-file", key)
     clock = tmp_path / "seconds"
@@ -61,6 +68,42 @@ def test_replaced_files_are_read_again_and_the_administrator_gets_a_new_certific
 
     eventually(lambda: (plane.data / "admin.kubeconfig").read_text() != kubeconfig)
     assert plane.stop() == 0
+
+
+def test_the_published_ca_verifies_the_serving_certificate(tmp_path):
+    authority = make_authority(tmp_path, "ca")
+    intermediate = sign(tmp_path, authority, "intermediate", "/CN=intermediate", "basicConstraints=critical,CA:true")
+    certificate, key = sign(tmp_path, intermediate, "api", "/CN=api", "subjectAltName=IP:127.0.0.1")
+    certificate.write_text(certificate.read_text() + intermediate[0].read_text())
+    flags = ("--tls-cert-file", certificate, "--tls-private-key-file", key, "--client-ca-file", authority[0])
+    refused = "--tls-cert-file is not issued by a CA in pki/ca.crt"
+    plane = ControlPlane(tmp_path, *flags)
+    with pytest.raises(AssertionError, match=refused):
+        plane.start()
+    assert plane.process.wait() == 64 and not (plane.data / "pki/ca.crt").exists()
+    plane.flags = ()
+    assert plane.start().stop() == 0
+    plane.flags = flags
+    (tmp_path / "stderr.txt").write_text("")
+    with pytest.raises(AssertionError, match=refused):
+        plane.start()
+
+    for file in authority:
+        shutil.copy(file, plane.data / "pki")
+    (tmp_path / "stderr.txt").write_text("")
+    plane.start()
+
+    def is_verified():
+        published = plane.get(f"{COLLECTION}/kube-root-ca.crt")["data"]["ca.crt"]
+        with urllib.request.urlopen(f"{plane.url}/version", context=ssl.create_default_context(cadata=published)):
+            return True
+
+    eventually(is_verified)
+    for new, old in zip(make_key_and_certificate(tmp_path, "foreign"), (key, certificate), strict=True):
+        shutil.copyfile(new, old)
+    plane.process.send_signal(signal.SIGHUP)
+    eventually(lambda: refused in said(plane))
+    assert is_verified()
 
 
 def test_a_reloaded_client_ca_is_published_and_a_half_written_one_is_not_used(tmp_path):

@@ -13,6 +13,7 @@ from plane import API_ONLY
 from production import write_encryption
 from released_data import RELEASED
 from runbook import Shell
+from store_commands import permit_new_keys
 from waiting import PATIENCE_SECONDS, eventually
 
 
@@ -77,6 +78,7 @@ def test_a_store_grows_and_shrinks(origin, tmp_path, etcd):
 @pytest.mark.parametrize("archive", RELEASED, ids=lambda path: path.name.removesuffix(".tar.xz"))
 def test_a_released_store_grows_and_shrinks(archive, tmp_path):
     shutil.unpack_archive(archive, tmp_path / "n1/data")
+    permit_new_keys(tmp_path / "n1/data")
     grow_and_shrink(tmp_path / "n1")
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from plane import ControlPlane
 from released_data import RELEASED
+from store_commands import permit_new_keys
 
 
 @pytest.mark.parametrize("archive", RELEASED, ids=lambda path: path.name.removesuffix(".tar.xz"))
@@ -15,6 +16,7 @@ def test_released_data_opens(archive, tmp_path):
     with tarfile.open(archive) as files:
         files.extraction_filter = lambda member, _: member  # Keeps the modes, in every version of Python.
         files.extractall(plane.data)
+    permit_new_keys(plane.data)
     plane.start()
     configmaps = plane.get("/api/v1/namespaces/default/configmaps")["items"]
     assert {item["metadata"]["name"]: item.get("data") for item in configmaps} == {"kept": {"text": "last"}}

@@ -136,6 +136,8 @@ def test_restore_into_three_members(backed_up, tmp_path):
         said = succeed("restore", backed_up["file"], "--data-dir", plane.data, "--name", name,
                        "--initial-cluster", members.initial)
         assert f"--name {name}" in said
+    # The others get the keys from this member.
+    shutil.copytree(backed_up["data"] / "pki", members.planes[0].data / "pki")
     members.start()
     for plane in members.planes:
         assert configmaps(plane) == backed_up["contents"]

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import subprocess
 import urllib.parse
 
@@ -110,8 +111,12 @@ def start(folder, contents, mark, *flags):
 
 @pytest.mark.parametrize("mark", ["", "\ufeff"], ids=["CRLF", "BOM"])
 def test_files_from_windows(tmp_path, mark):
+    contents = files(tmp_path, "flags")
+    (tmp_path / "data/pki").mkdir(parents=True)
+    for suffix in ("crt", "key"):
+        shutil.copy(tmp_path / f"any.{suffix}", tmp_path / f"data/pki/ca.{suffix}")
     by_name = f"--tls-sni-cert-key={tmp_path}/tls-cert-file,{tmp_path}/tls-private-key-file:example.com"
-    plane = start(tmp_path, files(tmp_path, "flags"), mark, by_name)
+    plane = start(tmp_path, contents, mark, by_name)
     assert plane.curl(CORE + "pods", token="nobody-token")[0] == 200
     data = eventually(lambda: plane.get("/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"))
     assert (tmp_path / "any.crt").read_text() in data["data"]["requestheader-client-ca-file"]

@@ -8,6 +8,8 @@ import Controllers
 import InProcess
 import Kubernetes
 import Logging
+import PKI
+import Posix
 import Registry
 import Scheduler
 import Store
@@ -47,7 +49,7 @@ package struct ControlPlane {
         let (settings, identity) = try establishTrust(settings, directory: pki, time)
         let tokenKeys = try TokenKeys(settings, identity, directory: pki)
         let keys = try SharedKeys(settings, tokenKeys)
-        try directory.check(keys)
+        try directory.check(keys, identity, tokenKeys)
         let monitor = CertificateMonitor(CertificateSource.all(settings), nowSeconds: time.now.seconds)
         let measurements = Measurements(
             disk: MeasuredDisk(settings.disk), features: settings.features.family, certificates: monitor)
@@ -137,9 +139,13 @@ package struct ControlPlane {
         case .givenOnly(let certificateDirectory):
             return (try settings.servingSelfSigned(in: certificateDirectory), nil)
         case .ownAuthority:
+            // Before a CA is generated in vain, and before any is published.
+            let given: CertificateFiles.Contents = try settings.certificates.read()
+            if !Files.exists(directory + "/ca.crt") { try given.checkIssuer(among: []) }
             let identity = try ClusterIdentity(
                 directory: directory, extraNames: settings.servingNames(settings.services ?? .standard),
                 nowSeconds: time.now.seconds, logger: Logger(label: "certificates"), sync: settings.fileSync)
+            try given.checkIssuer(among: Certificate.all(pem: identity.authorityPEM))
             return (settings, identity)
         }
     }

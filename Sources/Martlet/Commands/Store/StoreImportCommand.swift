@@ -23,7 +23,8 @@ extension StoreCommand {
 
                     martlet store import --etcd-snapshot backup.db
 
-                Then start the store with martlet serve. Objects keep their resourceVersions. New revisions \
+                Then copy the cluster's CA to pki/ of the data directory, and start martlet serve with the \
+                cluster's service account key. Objects keep their resourceVersions. New revisions \
                 are much higher, since clients may have seen later ones, so watchers must relist. \
                 Objects of kinds that Martlet does not know are reported, and kept for martlet store \
                 export. If an object cannot be decrypted or decoded, no store is created.

@@ -26,8 +26,8 @@ extension StoreCommand {
                 Messages from members of the old cluster are rejected. New revisions are much \
                 higher than the snapshot's, since clients may have seen later ones, and earlier \
                 ones cannot be read: watchers must relist. Copy the old pki/ into the data \
-                directory before the first start. Otherwise a new CA is created, and the \
-                certificates and tokens of the old cluster are no longer valid.
+                directory before the first start: the server does not start with other keys, or \
+                without them.
                 """)
         @Argument(help: "Snapshot file, compressed or not; - for standard input.") var file: String
         @Option(help: "Data directory of the new member. The store is in its subdirectory log/.")
@@ -67,15 +67,12 @@ extension StoreCommand {
             print(
                 "\(dataDir)/log: \(made.keys) keys, revision \(made.revision), "
                     + "cluster \(made.cluster)")
-            try ServedRecord.acceptRestore(in: dataDir, isEncrypted: !summary.encryptionKeys.isEmpty)
+            try ServedRecord.acceptRestore(
+                in: dataDir, isEncrypted: !summary.encryptionKeys.isEmpty, keys: summary.clusterKeys)
             let keys = summary.encryptionKeys.keys.sorted().joined(separator: ", ")
             print(next(founders) + (keys.isEmpty ? "" : " --encryption-provider-config FILE"))
             if !keys.isEmpty { print("FILE must have these encryption keys: \(keys.printable)") }
-            for line in summary.clusterKeys?.differences(from: dataDir + "/pki") ?? [] { LogOutput.writeLine(line) }
-            guard !Files.exists(dataDir + "/pki/ca.key") else { return }
-            LogOutput.writeLine(
-                "\(dataDir)/pki has no CA: the next start makes one, unless the old cluster's is "
-                    + "copied there before.")
+            if !Files.exists(dataDir + "/pki/ca.crt") { print("Before that, copy the cluster's pki/ to \(dataDir)") }
         }
 
         private func next(_ founders: [InitialCluster.Member]) -> String {

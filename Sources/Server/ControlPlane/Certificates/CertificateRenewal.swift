@@ -21,6 +21,7 @@ struct CertificateRenewal: Sendable {
     /// - Throws: One sentence that names the file.
     func configuration() throws -> TLSConfiguration {
         let contents = try files.read()
+        if let identity { try contents.checkIssuer(among: Certificate.all(pem: identity.authorityPEM)) }
         guard let (certificatePEM, keyPEM) = try contents.serving ?? identity?.serving(nowSeconds: time.now.seconds)
         else { preconditionFailure("a server without a CA has a certificate file") }
         // A file may lack a line break at its end.

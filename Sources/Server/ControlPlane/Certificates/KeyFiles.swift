@@ -64,6 +64,9 @@ struct KeyFiles: Sendable {
     func authority(
         named name: String, nowSeconds: Int64, validSeconds: Int64
     ) throws -> CertificateAuthority {
+        guard Files.exists(path("\(name).key")) || !Files.exists(path("\(name).crt")) else {
+            throw KeyFileError(path("\(name).key"), "is missing: put it back, or remove \(name).crt to get a new CA")
+        }
         let key = try key("\(name).key")
         if Files.exists(path("\(name).crt")) {
             let certificate = try certificate("\(name).crt").certificate

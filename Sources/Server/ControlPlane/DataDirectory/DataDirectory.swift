@@ -1,5 +1,7 @@
+import Backups
 import Joining
 import Logging
+import PKI
 import Posix
 import Registry
 import Store
@@ -29,7 +31,8 @@ struct DataDirectory: Sendable {
         rules = StartRules(
             directory: path, record: record, hasLog: contents.hasLog, plan: settings.cluster,
             isNameGiven: settings.isNameGiven, usesEtcd: settings.etcd != nil,
-            hasEncryptionFile: settings.encryption != nil, isSigningKeyGiven: settings.serviceAccountSigningKey != nil)
+            hasEncryptionFile: settings.encryption != nil, isSigningKeyGiven: settings.serviceAccountSigningKey != nil,
+            isProxyCertificateGiven: settings.frontProxy?.identity != nil)
         try rules.checkStorage()
         if keepsRecord, !contents.hasLog, !rules.usesEtcd, settings.cluster.start == .alone,
             Files.exists(path + "/pki/ca.crt")
@@ -41,7 +44,14 @@ struct DataDirectory: Sendable {
     /// Call this after a new member has fetched its keys.
     func checkKeyFiles() throws(StartRefusal) { try rules.checkKeyFiles(exists: Files.exists) }
 
-    func check(_ keys: SharedKeys) throws(StartRefusal) {
+    func check(_ keys: SharedKeys, _ identity: ClusterIdentity?, _ tokenKeys: TokenKeys) throws {
+        if let identity, rules.record.restoredKeys != nil {
+            try rules.checkRestoredKeys(
+                authorities: Certificate.all(pem: identity.authorityPEM).map {
+                    try ClusterKeys.fingerprint($0.publicKey)
+                },
+                tokenKeys: tokenKeys.accepted(settings).map(ClusterKeys.fingerprint))
+        }
         if let warning = try rules.checkSigningKey(accepted: keys.tokenKeys) { logger.warning("\(warning)") }
     }
 
@@ -53,7 +63,8 @@ struct DataDirectory: Sendable {
         let record = ServedRecord(
             backend: rules.usesEtcd ? .etcd : .log, cluster: cluster, member: name == "" ? nil : name,
             namedOthers: rules.namesOthers, encrypts: keys.encryption.encrypts, signingKey: keys.tokenKeys.first,
-            isSigningKeyGiven: rules.isSigningKeyGiven)
+            isSigningKeyGiven: rules.isSigningKeyGiven,
+            keyFiles: ServedRecord.KeyFile.allCases.filter { Files.exists(rules.path(of: $0)) })
         recorded = record
         guard record != rules.record else { return }
         do { try record.write(in: rules.directory, sync: settings.fileSync) } catch let error as FileError

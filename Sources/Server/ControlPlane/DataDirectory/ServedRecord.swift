@@ -1,3 +1,4 @@
+import Backups
 import FoundationEssentials
 import Posix
 
@@ -25,6 +26,21 @@ package struct ServedRecord: Codable, Equatable, Sendable {
     var signingKey: String?
     /// Whether that key came from `--service-account-signing-key-file`.
     var isSigningKeyGiven: Bool?
+    /// The files of `pki/` that clients depend on, and that a start must not generate. See ``neededKeyFiles``.
+    var keyFiles: [KeyFile]?
+    /// The keys that a restored cluster had, until it has served.
+    var restoredKeys: ClusterKeys?
+
+    enum KeyFile: String, Codable, CaseIterable, Sendable {
+        case authority = "ca.crt"
+        case serviceAccount = "sa.key"
+        case frontProxy = "front-proxy-ca.key"
+
+        /// What every cluster has, whichever program has served it.
+        static let ofAnyCluster: [KeyFile] = [.authority, .serviceAccount]
+    }
+
+    var neededKeyFiles: [KeyFile] { keyFiles ?? (backend == nil ? [] : KeyFile.ofAnyCluster) }
 
     static func path(in directory: String) -> String { directory + "/served.json" }
 
@@ -51,26 +67,26 @@ package struct ServedRecord: Codable, Equatable, Sendable {
         try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: Self.path(in: directory))
     }
 
-    /// Lets a directory serve the store that a command has just created in it, with whichever keys it then has.
+    /// Lets a directory serve the store that a command has just created in it, but not with generated keys.
     ///
     /// - Parameter isEncrypted: Whether the store has encrypted objects; nil if that has not changed.
     package static func acceptNewStore(in directory: String, isEncrypted: Bool? = nil) throws {
-        var record = ServedRecord()
         // A damaged record is replaced.
-        if isEncrypted ?? (try? read(in: directory))?.encrypts == true { record.encrypts = true }
-        let hasServed = Files.exists(path(in: directory)) || Files.exists(directory + "/admin.kubeconfig")
-        if hasServed || record.encrypts == true { try record.write(in: directory) }
+        let earlier: ServedRecord? = try? read(in: directory)
+        var record = ServedRecord()
+        if isEncrypted ?? earlier?.encrypts == true { record.encrypts = true }
+        record.keyFiles = earlier?.keyFiles ?? KeyFile.ofAnyCluster
+        try record.write(in: directory)
     }
 
     /// Does the same after a restore, which does not reach etcd: a directory that has served etcd must now serve its log.
-    package static func acceptRestore(in directory: String, isEncrypted: Bool) throws {
-        // A damaged record is replaced.
-        guard (try? read(in: directory))?.backend == .etcd else {
-            return try acceptNewStore(in: directory, isEncrypted: isEncrypted)
-        }
+    package static func acceptRestore(in directory: String, isEncrypted: Bool, keys: ClusterKeys?) throws {
         var record = ServedRecord()
-        record.backend = .log
+        // A damaged record is replaced.
+        if (try? read(in: directory))?.backend == .etcd { record.backend = .log }
         record.encrypts = isEncrypted ? true : nil
+        record.keyFiles = KeyFile.allCases
+        record.restoredKeys = keys
         try record.write(in: directory)
     }
 
@@ -87,6 +103,7 @@ extension ServedRecord {
     /// For a directory without the file: a new one, or one of a version that kept no record.
     init(inferredFrom contents: DirectoryContents) {
         self.init()
+        if contents.hasLog { keyFiles = KeyFile.ofAnyCluster }
         guard contents.hasKubeconfig else { return }
         backend = contents.hasEtcdCopy ? (contents.hasLog ? .either : .etcd) : .log
     }

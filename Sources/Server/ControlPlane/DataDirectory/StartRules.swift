@@ -1,3 +1,4 @@
+import Backups
 import Joining
 import Store
 
@@ -20,6 +21,7 @@ struct StartRules: Sendable {
     var usesEtcd: Bool = false
     var hasEncryptionFile: Bool = false
     var isSigningKeyGiven: Bool = false
+    var isProxyCertificateGiven: Bool = false
 
     private var hasServed: Bool { record.backend != nil }
     private var override: String { "run: echo {} > \(ServedRecord.path(in: directory))" }
@@ -58,13 +60,47 @@ struct StartRules: Sendable {
 
     /// Checks the files in `pki/` that clients depend on, before missing ones are generated.
     func checkKeyFiles(exists: (String) -> Bool) throws(StartRefusal) {
-        guard hasServed else { return }
-        var needed = [(name: "ca.crt", effect: "no client would trust a new CA")]
-        if !isSigningKeyGiven { needed.append(("sa.key", "a new key would invalidate all service account tokens")) }
-        for (name, effect) in needed where !exists("\(directory)/pki/\(name)") {
+        for file in record.neededKeyFiles where !exists(path(of: file)) {
+            guard let effect = effect(ofGenerating: file) else { continue }
             throw .file(
-                "\(directory)/pki/\(name) is missing, and \(effect): copy it from another member or a backup. To "
-                    + "generate a new one, \(override)")
+                "\(path(of: file)) is missing, and \(effect): copy it from another member or a backup. To generate "
+                    + "new keys in place of the missing ones, \(override)")
+        }
+    }
+
+    func path(of file: ServedRecord.KeyFile) -> String { "\(directory)/pki/\(file.rawValue)" }
+
+    /// Returns nil if no client would notice.
+    private func effect(ofGenerating file: ServedRecord.KeyFile) -> String? {
+        switch file {
+        case .authority: "no client would trust a new CA"
+        // A directory that has served may have signed tokens with it before the flag was set.
+        case .serviceAccount where isSigningKeyGiven && !hasServed: nil
+        case .serviceAccount: "a new key would invalidate all service account tokens"
+        // Each member has its own, so a member that gets its keys from the others needs a new one.
+        case .frontProxy where isProxyCertificateGiven || namesOthers: nil
+        case .frontProxy: "extension API servers would have to trust a new front proxy CA"
+        }
+    }
+
+    /// Checks that a restored cluster has the keys of its snapshot.
+    ///
+    /// - Parameters:
+    ///   - authorities: The fingerprints of the CAs in `ca.crt`.
+    ///   - tokenKeys: The fingerprints of the keys that verify tokens.
+    func checkRestoredKeys(authorities: [String], tokenKeys: [String]) throws(StartRefusal) {
+        guard let saved: ClusterKeys = record.restoredKeys else { return }
+        let remedy = "copy the cluster's pki/ from a backup. If you have rotated or lost that key, \(override)"
+        guard authorities.contains(saved.authority) else {
+            throw .file(
+                "\(path(of: .authority)) lacks the CA of the restored snapshot, which its nodes and kubeconfigs "
+                    + "depend on: \(remedy)")
+        }
+        guard tokenKeys.contains(saved.serviceAccount) else {
+            let source = isSigningKeyGiven ? "--service-account-signing-key-file" : path(of: .serviceAccount)
+            throw .file(
+                "\(source) is not the key that signed the service account tokens of the restored snapshot: pass "
+                    + "that key as --service-account-key-file, or \(remedy)")
         }
     }
 
