@@ -19,6 +19,7 @@ from etcd import VERSIONS, Etcd, serve
 from kubectl import Kubectl
 from members import connect
 from plane import BIN, ControlPlane
+from store_commands import fail
 from waiting import PATIENCE_SECONDS, eventually
 
 TREES = {
@@ -394,11 +395,12 @@ def test_objects_move_to_a_store_and_back(tmp_path, etcd):
             folder = tmp_path / f"moved-{number}"
             folder.mkdir()
             subprocess.run([BIN / "martlet", "store", "import", *source, "--data-dir", folder / "data"], check=True)
+            shutil.copytree(plane.data / "pki", folder / "data/pki")
             plane = ControlPlane(folder).start()
             assert plane.get(f"{CONFIGMAPS}/a") == made
             assert plane.get("/apis/example.com/v1/trees")["items"][0]["spec"] == {"height": 12}
             assert plane.stop() == 0
-        subprocess.run([BIN / "martlet", "store", "export", folder / "data", "--etcd", second.urls], check=True)
+        assert "raise etcd's revision" in fail("export", folder / "data", "--etcd", second.urls)
         for key in ("/registry/configmaps/default/a", "/registry/example.com/trees/default/oak",
                     "/registry/apiextensions.k8s.io/customresourcedefinitions/trees.example.com"):
             assert second.get(key)[0]["value"] == first.get(key)[0]["value"], "byte for byte"

@@ -125,5 +125,5 @@ def test_import_and_export_fail_rather_than_omit_an_object(tmp_path, etcd):
     done = store(*exporting)
     assert done.returncode != 0 and "secrets/default/owner" in done.stderr and FLAG in done.stderr
     assert etcd.keys("/back") == []
-    assert store(*exporting, FLAG, keys).returncode == 0
+    assert "objects are in etcd" in store(*exporting, FLAG, keys).stdout
     assert "/back/secrets/default/owner" in etcd.keys("/back")

@@ -12,11 +12,13 @@ import subprocess
 import pytest
 
 from api_requests import post
+from disks import flip
 from encryption import write
 from etcd import serve
 from members import Members, is_leader
 from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
 from seeds import seeds
+from store_commands import fail
 from waiting import eventually
 
 API_ONLY = ("--disable", "controllers,scheduler")
@@ -80,7 +82,7 @@ def test_a_lost_log_or_key_is_not_replaced_silently(tmp_path):
     post(plane, f"{DEFAULT}/secrets", {"metadata": {"name": "precious"}})
     martlet("store", "snapshot", tmp_path / "backup.snap", "--kubeconfig", plane.kubeconfig)
     assert plane.stop() == 0
-    for name in ("pki/sa.key", "pki/ca.crt"):
+    for name in ("pki/sa.key", "pki/ca.crt", "pki/front-proxy-ca.key"):
         kept = (plane.data / name).rename(tmp_path / "kept")
         assert f"{name} is missing" in refusal(plane) and not (plane.data / name).exists()
         kept.rename(plane.data / name)
@@ -105,6 +107,53 @@ def test_a_lost_log_or_key_is_not_replaced_silently(tmp_path):
     plane.start().get(f"{DEFAULT}/secrets/precious")
 
 
+@pytest.mark.parametrize("origin", ["restored", "imported", "salvaged", "copied"])
+def test_an_existing_cluster_gets_new_keys_only_on_request(tmp_path, etcd, origin):
+    urls = etcd().urls if origin == "imported" else None
+    old = ControlPlane(tmp_path, *API_ONLY, *(("--etcd-servers", urls) if urls else ())).start()
+    for name in ("damaged", "kept", "last"):
+        create(old, "configmaps", name)
+    martlet("store", "snapshot", tmp_path / "backup.snap", "--kubeconfig", old.kubeconfig)
+    assert old.stop() == 0
+    (tmp_path / "new").mkdir()
+    plane = ControlPlane(tmp_path / "new", *API_ONLY)
+    if origin == "restored":
+        martlet("store", "restore", tmp_path / "backup.snap", "--data-dir", plane.data)
+    elif origin == "imported":
+        martlet("store", "import", "--etcd", urls, "--data-dir", plane.data)
+    else:
+        shutil.copytree(old.data / "log", plane.data / "log")
+    if origin == "salvaged":
+        flip(plane, "configmaps/default/damaged")
+        martlet("store", "salvage", "--yes", "--data-dir", plane.data)
+    assert "pki/ca.crt is missing" in refusal(plane) and not (plane.data / "pki").exists()
+    shutil.copytree(old.data / "pki", plane.data / "pki", ignore=shutil.ignore_patterns("sa.key"))
+    assert "pki/sa.key is missing" in (message := refusal(plane))
+    subprocess.run(message.split("run: ")[1], shell=True, check=True)
+    assert plane.start().get(f"{DEFAULT}/configmaps/kept")
+
+
+def test_a_restored_cluster_rejects_the_keys_of_another(tmp_path):
+    """The package starts a new cluster on the machine that the snapshot is then restored on."""
+    old = ControlPlane(tmp_path, *API_ONLY).start()
+    martlet("store", "snapshot", tmp_path / "backup.snap", "--kubeconfig", old.kubeconfig)
+    assert old.stop() == 0
+    (tmp_path / "new").mkdir()
+    plane = ControlPlane(tmp_path / "new", *API_ONLY).start()
+    assert plane.stop() == 0
+    shutil.rmtree(plane.data / "log")
+    martlet("store", "restore", tmp_path / "backup.snap", "--data-dir", plane.data)
+    assert "ca.crt lacks the CA of the restored snapshot" in refusal(plane)
+    for name in ("ca.crt", "ca.key"):
+        shutil.copy(old.data / "pki" / name, plane.data / "pki")
+    assert "sa.key is not the key that signed" in refusal(plane)
+    # As during a rotation.
+    plane.flags += ("--service-account-key-file", shutil.copy(old.data / "pki/sa.key", plane.folder))
+    assert plane.start().stop() == 0
+    plane.flags = API_ONLY
+    assert plane.start().stop() == 0
+
+
 def test_the_back_end_changes_only_by_import_and_export(tmp_path, etcd):
     urls = etcd().urls
     on_etcd = (*API_ONLY, "--etcd-servers", urls)
@@ -119,7 +168,7 @@ def test_the_back_end_changes_only_by_import_and_export(tmp_path, etcd):
     assert plane.stop() == 0
     plane.flags = on_etcd
     assert "has served its own store" in refusal(plane)
-    martlet("store", "export", plane.data, "--etcd", urls, "--etcd-prefix", "/back")
+    assert "raise etcd's revision" in fail("export", plane.data, "--etcd", urls, "--etcd-prefix", "/back")
     plane.flags = (*on_etcd, "--etcd-prefix", "/back")
     plane.start().get(f"{DEFAULT}/configmaps/later")
 

@@ -170,7 +170,8 @@ def test_import_and_export(migrating, tmp_path):
             server.stop()
         empty = Etcd(tmp_path / "empty")
         try:
-            book.run({"http://127.0.0.1:2379": empty.urls})
+            with pytest.raises(AssertionError, match=r"(?s)exited with 1:.*--bump-revision"):
+                book.run({"http://127.0.0.1:2379": empty.urls})
             assert empty.keys("/registry/secrets/default") == ["/registry/secrets/default/kept"]
         finally:
             empty.stop()

@@ -20,10 +20,11 @@ extension StoreCommand {
 
                     martlet store export martlet-data --etcd http://127.0.0.1:2379
 
-                If an object cannot be decrypted or decoded, nothing is written.
+                If an object cannot be decrypted or decoded, or is too large for etcd, nothing is written.
 
                 Running clients miss changes unless etcd's revision is above the store's. The command \
-                raises it by up to 200,000. If that is not enough, it prints the commands that do.
+                raises it by up to 200,000. If that is not enough, it prints the commands that do, and exits \
+                with status 1.
                 """)
         @Argument(help: "Snapshot file, or data directory of a stopped member.") var path: String
         @Option(help: "Comma-separated etcd URLs.") var etcd: String
@@ -54,16 +55,23 @@ extension StoreCommand {
             let contents = try SnapshotFile.open(path).contents()
             let revision = contents.revision.number
             let entries = try Self.entries(of: contents, objects, encryption)
+            let transactions: [EtcdTransaction] = try await transactions(of: entries, objects.keys, client)
             let missing = revision - there.revision
             let isRaised = missing <= Self.raisedRevisionsMax
             if isRaised, missing > 0 { try await raiseRevision(by: Int(missing), objects.keys.markKey, client) }
-            try await write(entries, events: objects.keys.prefix + Array("events/".utf8), client)
+            do { for transaction in transactions { _ = try await client.execute(transaction) } } catch {
+                let prefix = String(decoding: objects.keys.prefix, as: UTF8.self)
+                throw CommandError(
+                    "The export is incomplete (\(error)): run etcdctl del --prefix \(prefix), and export again")
+            }
             print("\(entries.count) objects are in etcd")
-            if !isRaised { printLines(Self.lastStep(revision: revision)) }
             do { try ServedRecord.acceptExport(of: path) } catch {
                 LogOutput.writeLine(
                     "\(path) does not record the export, so serve etcd with another --data-dir: \(error)")
             }
+            guard !isRaised else { return }
+            printLines(Self.lastStep(revision: revision))
+            throw CommandError("The export is not finished: raise etcd's revision before you start an API server")
         }
 
         private static func lastStep(revision: Int64) -> String {
@@ -138,21 +146,49 @@ extension StoreCommand {
             _ = try await client.execute(transaction)
         }
 
-        /// - Parameter events: The prefix of events, which etcd removes after an hour.
-        private func write(_ entries: [EtcdObjects.Entry], events: [UInt8], _ client: EtcdClient) async throws {
+        /// Returns transactions within this etcd's limits. Changes no key.
+        private func transactions(
+            of entries: [EtcdObjects.Entry], _ keys: EtcdKeys, _ client: EtcdClient
+        ) async throws -> [EtcdTransaction] {
+            let events: [UInt8] = keys.prefix + Array("events/".utf8)
             let lease = try await client.grantLease(seconds: Self.eventSeconds)
-            var (transaction, bytes) = (EtcdTransaction(), 0)
-            for entry in entries {
-                let size = entry.key.count + entry.value.count
-                if transaction.operations.count == Self.operationsMax || bytes + size > Self.bytesMax, bytes > 0 {
-                    _ = try await client.execute(transaction)
-                    (transaction, bytes) = (EtcdTransaction(), 0)
+            var transactions: [EtcdTransaction] = []
+            var tooLarge: [String] = []
+            var rest = entries[...]
+            var countMax: Int = Self.operationsMax
+            while let first = rest.first {
+                var bytes = 0
+                let fitting = rest.prefix(countMax).prefix { entry in
+                    bytes += entry.key.count + entry.value.count
+                    return bytes <= Self.bytesMax
                 }
-                transaction.operations.append(
-                    .put(key: entry.key, value: entry.value, lease: entry.key.starts(with: events) ? lease : 0))
-                bytes += size
+                let batch = rest.prefix(max(1, fitting.count))
+                var transaction = EtcdTransaction()
+                transaction.operations = batch.map {
+                    .put(key: $0.key, value: $0.value, lease: $0.key.starts(with: events) ? lease : 0)
+                }
+                // etcd checks its limits before the comparison, which never holds.
+                var trial = transaction
+                trial.revisions = [(keys.markKey, Int64.max)]
+                do throws(EtcdError) {
+                    _ = try await client.execute(trial)
+                    transactions.append(transaction)
+                } catch {
+                    guard error == EtcdError.tooLarge else { throw error }
+                    guard batch.count == 1 else {
+                        countMax = batch.count / 2
+                        continue
+                    }
+                    tooLarge.append("\(String(decoding: first.key, as: UTF8.self)) has \(first.value.count) bytes")
+                }
+                rest = rest.dropFirst(batch.count)
+                countMax = min(2 * countMax, Self.operationsMax)
             }
-            if bytes > 0 { _ = try await client.execute(transaction) }
+            guard !tooLarge.isEmpty else { return transactions }
+            let remedy =
+                "Nothing is exported, since these objects are too large for etcd: start the store, and shrink or delete "
+                + "them, or raise etcd's --max-request-bytes"
+            throw CommandError(.failure, lines: tooLarge + [remedy])
         }
     }
 }
