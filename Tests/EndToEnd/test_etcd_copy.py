@@ -16,8 +16,11 @@ from api_requests import post, request
 from config_maps import CONFIGMAPS, configmap
 from disks import fill, small_disk
 from etcd import serve
-from members import connect
+from evidence import open_log
+from members import connect, free_ports
 from plane import API_ONLY, BIN, ControlPlane
+from server_output import said
+from store_commands import fail, succeed
 from waiting import eventually
 
 BUMP = ("--bump-revision", "1000000000", "--mark-compacted")
@@ -59,6 +62,53 @@ def test_a_restore_replaces_what_the_copy_has(tmp_path, etcd, server, revision):
         plane.process.send_signal(signal.SIGCONT)
     assert eventually(lambda: texts(plane)) == {"changed": "old", "removed": "old"}
     assert request(plane, "PUT", f"{CONFIGMAPS}/changed", configmap("changed", "again"))[0] == 200
+
+
+@pytest.mark.parametrize("revision", ["bumped", "lower", "passed"])
+def test_a_restore_is_noticed_behind_a_proxy(tmp_path, etcd, revision):
+    etcd = etcd()
+    address = f"127.0.0.1:{free_ports(1)[0]}"
+    words = ["grpc-proxy", "start", "--endpoints", etcd.urls, "--listen-addr", address, "--advertise-client-url", address]
+    words += ["--data-dir", tmp_path / "proxy"]
+    with open_log(tmp_path / "proxy.txt") as log:
+        proxy = subprocess.Popen([etcd.programs / "etcd", *words], stdout=log, stderr=log)
+    try:
+        plane = ControlPlane(tmp_path, "--etcd-servers", f"http://{address}", *API_ONLY).start()
+        post(plane, CONFIGMAPS, configmap("changed", "old"))
+        etcd.ctl("snapshot", "save", tmp_path / "backup.db")
+        assert request(plane, "PUT", f"{CONFIGMAPS}/changed", configmap("changed", "new"))[0] == 200
+        # The server renews its record every few seconds, so the backup is then older than an audit.
+        written = etcd.revision
+        eventually(lambda: etcd.revision > written + 1)
+        # The server sees neither the outage nor the lower revision.
+        plane.process.send_signal(signal.SIGSTOP)
+        before = etcd.revision
+        etcd.restore(tmp_path / "backup.db", *(BUMP if revision == "bumped" else ()))
+        while revision == "passed" and etcd.revision <= before:
+            etcd.put("/other", b"x")
+        eventually(lambda: etcd.run("get", "/other", urls=address).returncode == 0)
+        plane.process.send_signal(signal.SIGCONT)
+        eventually(lambda: texts(plane) == {"changed": "old"})
+        assert "another history" in said(plane)
+        assert request(plane, "PUT", f"{CONFIGMAPS}/changed", configmap("changed", "again"))[0] == 200
+    finally:
+        proxy.kill()
+        proxy.wait()
+
+
+def test_a_start_waits_for_etcd(tmp_path, etcd):
+    etcd = etcd()
+    etcd.kill()
+    plane = ControlPlane(tmp_path, "--etcd-servers", etcd.urls, *API_ONLY)
+    began = time.monotonic()
+    with pytest.raises(AssertionError, match="etcd is not available"):
+        plane.start()
+    assert plane.process.wait() == 75 and time.monotonic() - began >= 20
+    (tmp_path / "stderr.txt").write_text("")
+    plane.launch()
+    eventually(lambda: "waiting for etcd" in said(plane))
+    etcd.start()
+    assert plane.process.stdout.readline().startswith("ready")
 
 
 def test_an_unchanged_copy_is_kept(tmp_path, etcd):
@@ -138,11 +188,30 @@ def test_an_export_names_the_last_step_if_it_cannot_raise_the_revision(tmp_path,
     moved = tmp_path / "moved"
     subprocess.run([BIN / "martlet", "store", "import", "--etcd", etcd.urls, "--data-dir", moved], check=True)
     words = [BIN / "martlet", "store", "export", moved, "--etcd", etcd.urls, "--etcd-prefix", "/back"]
-    printed = subprocess.run(words, check=True, capture_output=True, text=True).stdout
-    [command] = [line.split() for line in printed.splitlines() if "snapshot restore" in line]
+    done = subprocess.run(words, check=False, capture_output=True, text=True)
+    assert done.returncode == 1 and "not finished" in done.stderr
+    [command] = [line.split() for line in done.stdout.splitlines() if "snapshot restore" in line]
     etcd.ctl("snapshot", "save", tmp_path / "exported.db")
     etcd.restore(tmp_path / "exported.db", *command[4:])
     assert etcd.revision > 10**9
+
+
+def test_an_export_checks_the_limits_of_etcd_before_it_writes(tmp_path, etcd):
+    etcd = etcd(flags=["--max-request-bytes=200000", "--max-txn-ops=16"])
+    own = ControlPlane(tmp_path, *API_ONLY).start()
+    # The second is also above gRPC's limit.
+    for name, size in {"large": 250_000, "larger": 1_000_000, "fitting": 190_000}.items():
+        assert request(own, "POST", CONFIGMAPS, configmap(name, "x" * size))[0] == 201
+    assert own.stop() == 0
+    message = fail("export", own.data, "--etcd", etcd.urls)
+    assert "default/large has" in message and "default/larger has" in message and "fitting" not in message
+    assert etcd.keys("/") == []
+    own.start()
+    for name in ("large", "larger"):
+        assert request(own, "DELETE", f"{CONFIGMAPS}/{name}")[0] == 200
+    assert own.stop() == 0
+    count = int(succeed("export", own.data, "--etcd", etcd.urls).split()[0])
+    assert len(etcd.keys("/")) == count and "/registry/configmaps/default/fitting" in etcd.keys("/")
 
 
 def test_a_user_of_the_prefix_logs_in_again_whenever_users_change(tmp_path, etcd):

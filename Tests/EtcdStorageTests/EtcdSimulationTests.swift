@@ -17,13 +17,24 @@ struct EtcdSimulationTests {
         guard Seeds.areAll else { return }
         let outcomes = [
             "reads", "writes", "conflicts", "unknown outcomes", "repeated writes", "rebuilds", "catch-ups",
-            "progress notifications",
+            "progress notifications", "restores during a comparison",
         ]
         for name in outcomes + EtcdWorld.Fault.allCases.map({ "\($0)" }) { #expect(counts[name] != nil, "no \(name)") }
     }
 
+    @Test("notice a restore behind a proxy")
+    func proxy() {
+        for seed in Seeds.of(0..<200, short: 0..<30) {
+            #expect(EtcdWorld(seed: seed).restoreBehindProxy() == 0, "set MARTLET_SEEDS=\(seed)")
+        }
+    }
+
     @Test("show a planted defect", arguments: Seeds.cases(PlantedDefect.allCases))
     func detects(defect: PlantedDefect) {
-        #expect((0..<1000).contains { !EtcdWorld(seed: $0, defect: defect).run().isEmpty })
+        let isShown = (0..<1000).contains { (seed: UInt64) in
+            let world = EtcdWorld(seed: seed, defect: defect)
+            return PlantedDefect.ofAudits.contains(defect) ? world.restoreBehindProxy() > 0 : !world.run().isEmpty
+        }
+        #expect(isShown)
     }
 }

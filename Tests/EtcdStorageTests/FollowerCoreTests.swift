@@ -60,7 +60,7 @@ struct FollowerCoreTests {
             .connected(.success(2)), .entryRead(.success(nil)), .entryRead(.failure(.compacted)),
         ]
         for input in inputs { _ = step(input) }
-        #expect("\(core.phase)" == "comparing(isAtNewest: false)")
+        #expect("\(core.phase)" == "comparing(isAtNewest: false, connection: 2)")
     }
 
     @Test("A write that has changed nothing gets past a revision of other keys")

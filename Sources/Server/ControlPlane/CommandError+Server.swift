@@ -63,7 +63,9 @@ extension CommandError {
             )
         case .locked(let directory):
             (.temporary, "another server has \(directory) open: stop it, or choose another --data-dir")
-        case .upstream(let reason), .upstreamUnavailable(let reason):
+        case .upstreamUnavailable(let reason):
+            (.temporary, "etcd is not available (\(reason)): start it, or correct --etcd-servers and its certificates")
+        case .upstream(let reason):
             (.software, "the control plane could not start: \(reason)")
         case .system: (.io, error.text)
         default: (.software, "the store cannot be opened: \(error.text)")

@@ -67,6 +67,32 @@ final class EtcdWorld {
         return observations.violations() + failures
     }
 
+    /// Returns how many servers do not notice a restore that ends no connection and no watch.
+    func restoreBehindProxy() -> Int {
+        faults = []
+        servers = (0..<2).compactMap { _ in SimulatedServer(self) }
+        let interval = Int(FollowerCore.auditInterval / .milliseconds(1))
+        repeating(every: random.pick([100, 400]), until: .max, request)
+        repeating(every: random.pick([150, 1000]), until: .max, writeAsOther)
+        advance(to: random.below(3000))
+        let backup = etcd.revision
+        _ = writeDirectly(.init(changes: [(random.pick(Self.keys), uniqueValue())]))
+        advance(to: now + 3 * interval + random.below(3000))
+        let old = etcd
+        etcd = old.restored(at: backup)
+        for server in servers { server.client.current?.etcd = etcd }
+        // Otherwise etcd's revision stays below the copies'.
+        if random.chance(permille: 700) {
+            for lost in old.log.dropFirst(etcd.log.count) { imitate(lost.events) }
+            while etcd.revision <= old.revision { imitate([]) }
+        }
+        advance(to: now + 2 * interval)
+        let unaware = servers.count { !$0.isAbandoned }
+        for server in servers { server.close() }
+        events = []
+        return unaware
+    }
+
     /// All servers serve again, even if etcd stays full and its last revision is not watched.
     private func checkRecovery() {
         etcd.writeUnwatchedKey()
@@ -187,6 +213,15 @@ final class EtcdWorld {
             if fault == .outage { for server in servers { server.client.current?.isBroken = true } }
         }
         soon { for server in self.servers { server.client.wakeWatch() } }
+    }
+
+    /// Between two pages. A restore would rarely hit this moment by chance.
+    func pauseComparison(then resume: @escaping () -> Void) {
+        if now < Self.faultMilliseconds, faults.contains(.restore), random.chance(permille: 200) {
+            count("restores during a comparison")
+            inject(.restore)
+        }
+        soon(resume)
     }
 
     private func compact() { etcd.compacted = max(etcd.compacted, etcd.revision - Int64(random.below(3))) }

@@ -7,10 +7,16 @@ import StoreCore
 /// the server has no code for it.
 enum PlantedDefect: CaseIterable {
     case skipsProof, provesOnlyTheRevision, trustsSampleWithGap, trustsCompactedSample, ignoresDifferences
+    case comparesAcrossConnections
     case catchUpOmitsDeletions, catchUpKeepsHistory
     case watchSkipsRevision, storesAfterGap, keepsSilentWatch, ignoresRefusal
     case readsWithoutAsking, readJoinsEarlierQuestion, readTrustsEarlierProof, writesNoMark, requestsNoProgress
     case acknowledgesEarly, repeatsUnknownWrite, reportsUnknownAsRefused, repeatsWriteWithoutProof, failsAtGoAway
+    case skipsAudit, auditsNewestPut
+
+    /// These show only behind a proxy.
+    static let ofAudits: [PlantedDefect] = [.skipsAudit, .auditsNewestPut]
+    static let anyConnection = -1
 
     func step(_ core: inout FollowerCore, _ input: FollowerCore.Input, now: Duration) -> [FollowerCore.Action] {
         switch (self, input) {
@@ -25,6 +31,8 @@ enum PlantedDefect: CaseIterable {
         case (.readJoinsEarlierQuestion, .revisionRead):
             core.reads.asked += core.reads.later
             core.reads.later = []
+        case (.skipsAudit, .tick(.audit)): return []
+        case (.auditsNewestPut, .tick(.audit)): core.audit.fact = core.sample.lastPut
         case (.keepsSilentWatch, .tick(.waiters)): core.watch.silentCount = 6
         default: break
         }
@@ -42,7 +50,7 @@ enum PlantedDefect: CaseIterable {
             return proven(connection)
         case (.trustsSampleWithGap, .connected(.success(let connection)), _) where core.sample.anchor == nil:
             return proven(connection)
-        case (.ignoresDifferences, .compared(.success((_, let listing))), .comparing(isAtNewest: false)):
+        case (.ignoresDifferences, .compared(.success((_, let listing))), .comparing(isAtNewest: false, connection: _)):
             return proven(listing.connection)
         case (.ignoresRefusal, .stored(let revision, .failure), _): return .stored(through: revision, .success(()))
         case (.readTrustsEarlierProof, .revisionRead(let result, _), _): return .revisionRead(result, connection: 0)
@@ -59,6 +67,8 @@ enum PlantedDefect: CaseIterable {
         case (.writesNoMark, .writeMark, _), (.requestsNoProgress, .requestProgress, _): nil
         case (.watchSkipsRevision, .follow(.watch(let first, let connection)), _) where connection > 1:
             .follow(.watch(from: first + 1, connection: connection))
+        case (.comparesAcrossConnections, .follow(.compare(let revision, _)), _):
+            .follow(.compare(at: revision, connection: Self.anyConnection))
         case (.storesAfterGap, .store(let changes, _, let newest), _): .store(changes, after: 0, through: newest)
         case (.catchUpOmitsDeletions, .store(let changes, let previous, let newest), .catchingUp):
             .store(changes.filter { $0.value != nil }, after: previous, through: newest)

@@ -5,7 +5,8 @@ import SeededRandomness
 final class SimulatedEtcdClient {
     final class Connection {
         let number: Int
-        let etcd: SimulatedEtcd
+        /// Changes only behind a proxy.
+        var etcd: SimulatedEtcd
         var isBroken = false
         /// After GOAWAY, new calls are refused, and the others go on.
         var hasGoAway = false

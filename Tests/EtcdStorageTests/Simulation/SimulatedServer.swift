@@ -52,6 +52,8 @@ final class SimulatedServer {
         case .follow(let step): world.soon { self.perform(step) }
         case .store(let changes, let previous, let newest): store(changes, after: previous, through: newest)
         case .retire(let connection): world.soon { self.client.retire(connection) }
+        case .audit(let key, let revision):
+            client.read({ $0.etcd.read(at: revision).map { $0[key] } }, then: { self.send(.audited($0)) })
         case .readRevision:
             client.read(
                 { .success($0.etcd.revision) },
@@ -82,13 +84,7 @@ final class SimulatedServer {
         case .connect: send(.connected(client.connect().map(\.number)))
         case .readEntry(let key, let revision):
             client.read({ $0.etcd.read(at: revision).map { $0[key] } }, then: { self.send(.entryRead($0)) })
-        case .compare(let revision):
-            client.read(
-                { self.compare(at: revision ?? $0.etcd.revision, $0) },
-                then: { [self] result in
-                    if case .success(let found) = result { source = (found.etcd, false) }
-                    send(.compared(result.map { ($0.comparison, $0.listing) }))
-                })
+        case .compare(let revision, let number): compare(at: revision, on: number, pages: Self.pages[...], found: [:])
         case .compactCopy(let oldest):
             if oldest == revision { hasIncompleteHistory = false }
             world.count("catch-ups")
@@ -103,22 +99,54 @@ final class SimulatedServer {
         }
     }
 
+    /// The second bytes of the keys in each page of a listing.
+    private static let pages: [ClosedRange<UInt8>] = [0...UInt8(ascii: "b"), UInt8(ascii: "c")...255]
+
     private func compare(
-        at newest: Int64, _ connection: SimulatedEtcdClient.Connection
-    ) -> Result<(comparison: CopyComparison, listing: EtcdListing, etcd: SimulatedEtcd), EtcdError> {
-        connection.etcd.read(at: newest).map { found in
-            var comparison = CopyComparison(copyRevision: Revision(revision))
-            for (key, entry) in found {
-                let known = entries[key].map {
-                    CopyComparison.Known(
-                        createRevision: Revision($0.createRevision), modRevision: Revision($0.modRevision),
-                        hasSameValue: $0.value == entry.value)
-                }
-                comparison.add(entry, key: key, known: known) { ReceivedChange(entry) }
+        at asked: Int64?, on number: Int, pages: ArraySlice<ClosedRange<UInt8>>, found: SimulatedEtcd.Entries
+    ) {
+        typealias Page = (entries: SimulatedEtcd.Entries, revision: Int64, connection: Int, etcd: SimulatedEtcd)
+        func read(_ connection: SimulatedEtcdClient.Connection) -> Result<Page, EtcdError> {
+            let newest = asked ?? connection.etcd.revision
+            return connection.etcd.read(at: newest).map { all in
+                (all.filter { pages[pages.startIndex].contains($0.key[1]) }, newest, connection.number, connection.etcd)
             }
-            for key in entries.keys { comparison.add(keyOfCopy: key, at: newest) }
-            return (comparison, Self.listing(found, at: newest, connection.number), connection.etcd)
         }
+        func handle(_ result: Result<Page, EtcdError>) {
+            switch result {
+            case .failure(let error): send(.compared(.failure(error)))
+            case .success(let page):
+                let found = found.merging(page.entries) { $1 }
+                guard pages.count == 1 else {
+                    world.pauseComparison {
+                        self.compare(at: page.revision, on: number, pages: pages.dropFirst(), found: found)
+                    }
+                    return
+                }
+                source = (page.etcd, false)
+                let listing = Self.listing(found, at: page.revision, page.connection)
+                send(.compared(.success((comparison(with: found, at: page.revision), listing))))
+            }
+        }
+        if number == PlantedDefect.anyConnection {
+            client.read(read, then: handle)
+        } else {
+            client.call(on: number, read, then: handle)
+        }
+    }
+
+    private func comparison(with found: SimulatedEtcd.Entries, at newest: Int64) -> CopyComparison {
+        var comparison = CopyComparison(copyRevision: Revision(revision))
+        for (key, entry) in found {
+            let known = entries[key].map {
+                CopyComparison.Known(
+                    createRevision: Revision($0.createRevision), modRevision: Revision($0.modRevision),
+                    hasSameValue: $0.value == entry.value)
+            }
+            comparison.add(entry, key: key, known: known) { ReceivedChange(entry) }
+        }
+        for key in entries.keys { comparison.add(keyOfCopy: key, at: newest) }
+        return comparison
     }
 
     private static func listing(_ entries: SimulatedEtcd.Entries, at revision: Int64, _ connection: Int) -> EtcdListing

@@ -50,7 +50,7 @@ struct StoreLocation {
 
     /// Waits for the program to listen: fabric8's JUnit extension starts both programs at the same time.
     private static func ask(_ client: HTTPClient) async throws -> HTTPClientResponse {
-        let deadline = ContinuousClock.now + patience
+        let deadline = ContinuousClock.now + EtcdSettings.patience
         while true {
             do { return try await client.send(HTTPClientRequest(.get, path)) } catch {
                 guard ContinuousClock.now < deadline else { throw error }
@@ -59,6 +59,5 @@ struct StoreLocation {
         }
     }
 
-    private static let patience = Duration.seconds(10)
     private static let bytesMax = 65_536
 }

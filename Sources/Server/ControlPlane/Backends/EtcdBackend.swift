@@ -47,10 +47,31 @@ struct EtcdBackend: Sendable {
         var options = options
         options.disk = UnsyncedDisk()
         options.quotaBytes = { _ in nil }
-        let store = try await follower.open(in: directory, options: options)
+        let store = try await waitingForEtcd(logger, time) { try await follower.open(in: directory, options: options) }
         let backend = EtcdBackend(store: store, follower: follower, following: Task { await follower.run() })
         try await follower.waitUntilCurrent()
         return backend
+    }
+
+    /// Repeats `step` while etcd does not serve it, as after a reboot.
+    private static func waitingForEtcd(
+        _ logger: Logger, _ time: SystemTime, _ step: () async throws -> Store
+    ) async throws -> Store {
+        let deadline = ContinuousClock.now + EtcdSettings.patience
+        let progress = Progress(interval: .seconds(5)) { logger.notice("\($0)") }
+        while true {
+            do { return try await step() } catch let error as EtcdError {
+                switch error {
+                case .refused, .noSpace, .tooLarge, .other: throw error
+                case .unavailable, .outcomeUnknown, .overloaded, .tokenRejected, .compacted, .future:
+                    guard ContinuousClock.now < deadline else {
+                        throw StoreError.upstreamUnavailable(reason: "\(error)")
+                    }
+                    progress.report("waiting for etcd: \(error)")
+                }
+            }
+            try await time.sleep(for: .milliseconds(200))
+        }
     }
 
     /// The hosts of all API servers of the cluster that pods can reach.

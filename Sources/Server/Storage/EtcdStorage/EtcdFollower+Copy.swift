@@ -25,7 +25,7 @@ extension EtcdFollower {
             return copy
         }
         try removeCopies(in: directory)
-        let first = try await page(at: nil)
+        let first = try await page(at: nil, on: client.connect())
         var made = try ImportedStore(
             in: path, revision: Revision(first.page.revision), liveBytes: Self.segmentsAimedAt, disk: options.disk)
         let listing = try await forEachEntry(from: first, at: first.page.revision) { entry, translation in
@@ -44,7 +44,7 @@ extension EtcdFollower {
             let copy = try Store.open(directory: path, options: options)
             var isUsed = false
             defer { if !isUsed { copy.close() } }
-            let (comparison, listing) = try await compare(copy, at: copy.revision.number)
+            let (comparison, listing) = try await compare(copy, at: copy.revision.number, on: client.connect())
             if comparison.isEqual {
                 isUsed = true
                 use(copy, listing)
@@ -92,11 +92,15 @@ extension EtcdFollower {
     /// A page, and the connection on which it was requested.
     private typealias Page = (page: EtcdPage, connection: Int)
 
+    /// All pages of a listing come over one connection, since the next one may lead to a restored etcd.
+    ///
     /// - Parameter revision: Nil for the newest.
-    private func page(after key: [UInt8]? = nil, at revision: Int64?) async throws(EtcdError) -> Page {
+    private func page(
+        after key: [UInt8]? = nil, at revision: Int64?, on connection: Int
+    ) async throws(EtcdError) -> Page {
         let all = EtcdRange.prefix(objects.keys.prefix)
-        let connection = try await client.connect()
-        let page = try await client.page(of: key.map(all.after) ?? all, at: revision ?? 0, limit: Self.pageEntries)
+        let page = try await client.page(
+            of: key.map(all.after) ?? all, at: revision ?? 0, limit: Self.pageEntries, onConnection: connection)
         return (page, connection)
     }
 
@@ -115,14 +119,14 @@ extension EtcdFollower {
             guard page.hasMore, let last = page.entries.last else {
                 return EtcdListing(sample: HistorySample(newest: newest, at: revision), connection: connection)
             }
-            (page, connection) = try await self.page(after: last.key, at: revision)
+            (page, connection) = try await self.page(after: last.key, at: revision, on: connection)
         }
     }
 
     /// - Parameter asked: Nil for etcd's newest revision.
-    func compare(_ copy: Store, at asked: Int64?) async throws -> (CopyComparison, EtcdListing) {
+    func compare(_ copy: Store, at asked: Int64?, on connection: Int) async throws -> (CopyComparison, EtcdListing) {
         var comparison = CopyComparison(copyRevision: copy.revision)
-        let first = try await page(at: asked)
+        let first = try await page(at: asked, on: connection)
         let revision = asked ?? first.page.revision
         let listing = try await forEachEntry(from: first, at: revision) { entry, translation in
             let known = try copy.get(translation.entry.key).map {

@@ -129,6 +129,7 @@ public final class EtcdFollower: UpstreamStore {
                 self.send(.stored(through: newest, $0))
             }
         case .retire(let connection): Task { await client.retire(connection: connection) }
+        case .audit(let key, let revision): Task { send(.audited(await entry(key, at: revision))) }
         case .readRevision: Task { send(.revisionRead(await readRevision(), connection: client.newestConnection)) }
         case .writeMark(let connection): Task { send(.markWritten(await writeMark(on: connection))) }
         case .requestProgress(let connection): Task { await client.requestProgress(onConnection: connection) }
@@ -140,6 +141,12 @@ public final class EtcdFollower: UpstreamStore {
             }
         case .report(let text): settings.report(text)
         case .abandon(let reason): settings.onAbandon(reason)
+        }
+    }
+
+    private func entry(_ key: [UInt8], at revision: Int64) async -> Result<EtcdEntry?, EtcdError> {
+        do { return .success(try await client.page(of: .key(key), at: revision).entries.first) } catch {
+            return .failure(error)
         }
     }
 
@@ -173,12 +180,11 @@ public final class EtcdFollower: UpstreamStore {
         switch step {
         case .connect:
             do { return .connected(.success(try await client.connect())) } catch { return .connected(.failure(error)) }
-        case .readEntry(let key, let revision):
-            do { return .entryRead(.success(try await client.page(of: .key(key), at: revision).entries.first)) } catch {
-                return .entryRead(.failure(error))
-            }
-        case .compare(let revision):
-            do { return .compared(.success(try await compare(copy, at: revision))) } catch let error as EtcdError {
+        case .readEntry(let key, let revision): return .entryRead(await entry(key, at: revision))
+        case .compare(let revision, let connection):
+            do { return .compared(.success(try await compare(copy, at: revision, on: connection))) } catch let error
+                as EtcdError
+            {
                 return .compared(.failure(error))
             } catch {
                 return .unusable("it cannot be read (\(error))")

@@ -37,12 +37,15 @@ public final class EtcdClient: Sendable {
 
     /// Returns up to `limit` entries of a range.
     ///
-    /// - Parameter revision: 0 for the newest, with everything that was acknowledged before the call.
+    /// - Parameters:
+    ///   - revision: 0 for the newest, with everything that was acknowledged before the call.
+    ///   - number: The only connection to use.
     public func page(
-        of range: EtcdRange, at revision: Int64 = 0, limit: Int = 0, isCount: Bool = false
+        of range: EtcdRange, at revision: Int64 = 0, limit: Int = 0, isCount: Bool = false,
+        onConnection number: Int? = nil
     ) async throws(EtcdError) -> EtcdPage {
         let request = EtcdPage.request(range, at: revision, limit: limit, isCount: isCount)
-        let response = try await call("KV/Range", request, isRepeatable: true)
+        let response = try await call("KV/Range", request, isRepeatable: true, onConnection: number)
         return try decoded { try EtcdPage(FieldReader(response)) }
     }
 

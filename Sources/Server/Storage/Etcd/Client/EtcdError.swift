@@ -32,6 +32,12 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
             // The codes of these two differ between versions of etcd.
             case _ where Self.tokenRejections.contains(where: says): .tokenRejected(text)
             case _ where says("not supported for learner"): .unavailable(text)
+            // etcd's gRPC proxy passes on the text of an error, but not its code.
+            case .unknown where says(Self.compacted.description): .compacted
+            case .unknown where says(Self.future.description): .future
+            case .unknown where says(Self.noSpace.description): .noSpace
+            case .unknown where says(Self.tooLarge.description) || says("too many operations"): .tooLarge
+            case .unknown where says(Self.overloaded.description): .overloaded
             case .unavailable where status.isUnbegun: .unavailable(text)
             case .outOfRange where says("compacted"): .compacted
             case .outOfRange: .future

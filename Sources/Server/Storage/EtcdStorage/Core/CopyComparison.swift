@@ -4,7 +4,7 @@ import StoreCore
 /// What remains of reading all entries of etcd at one revision.
 struct EtcdListing: Sendable {
     var sample: HistorySample
-    /// The connection on which the last page was requested.
+    /// The connection of all its pages.
     var connection: Int
 }
 

@@ -4,10 +4,11 @@ import StoreCore
 // From a new connection to its watch: the proof that etcd continues the copy's history.
 
 extension FollowerCore {
-    private static let otherHistory: String = "etcd has another history, as after a restore"
+    static let otherHistory: String = "etcd has another history, as after a restore"
 
     mutating func open(_ listing: EtcdListing) {
         sample = listing.sample
+        startAudits()
         startWatch(on: listing.connection)
     }
 
@@ -29,7 +30,7 @@ extension FollowerCore {
     mutating func connected(_ result: Result<Int, EtcdError>) {
         switch result {
         case .failure(let error): proofFailed(error)
-        case .success where sample.anchor == nil: compare(at: revision)
+        case .success(let connection) where sample.anchor == nil: compare(at: revision, on: connection)
         case .success(let connection): readFact(sample.facts.count - 1, on: connection)
         }
     }
@@ -57,20 +58,22 @@ extension FollowerCore {
         case .success(let found) where fact.holds(for: found): readFact(index - 1, on: connection)
         case .success, .failure(.future): abandon(because: Self.otherHistory)
         case .failure(.compacted) where fact.revision < anchor: startWatch(on: connection)
-        case .failure(.compacted): compare(at: revision)
+        case .failure(.compacted): compare(at: revision, on: connection)
         case .failure(let error): proofFailed(error)
         }
     }
 
     // MARK: By all entries
 
-    private mutating func compare(at revision: Int64?) {
-        phase = .comparing(isAtNewest: revision == nil)
-        perform(.follow(.compare(at: revision)))
+    private mutating func compare(at revision: Int64?, on connection: Int) {
+        phase = .comparing(isAtNewest: revision == nil, connection: connection)
+        perform(.follow(.compare(at: revision, connection: connection)))
     }
 
     mutating func compared(_ result: Result<(CopyComparison, EtcdListing), EtcdError>) {
-        guard case .comparing(let isAtNewest) = phase else { preconditionFailure("a comparison was requested") }
+        guard case .comparing(let isAtNewest, let connection) = phase else {
+            preconditionFailure("a comparison was requested")
+        }
         switch result {
         case .success((let comparison, let listing)) where listing.sample.revision == revision && comparison.isEqual:
             sample = listing.sample
@@ -82,7 +85,9 @@ extension FollowerCore {
             // In one part, since the copy has etcd's state only with the last change.
             store(comparison.changes, after: revision, through: listing.sample.revision)
         case .success, .failure(.future): abandon(because: Self.otherHistory)
-        case .failure(.compacted) where !isAtNewest: compare(at: nil)
+        case .failure(.compacted) where !isAtNewest: compare(at: nil, on: connection)
+        // The connection was replaced, and only the next attempt shows whether etcd is there.
+        case .failure(.unavailable), .failure(.tokenRejected): reconnectLater()
         case .failure(let error): proofFailed(error)
         }
     }

@@ -4,7 +4,8 @@ import StoreCore
 /// Decides when the copy of an etcd may be read, written through and continued. Has no socket, disk, task or clock.
 ///
 /// ``EtcdFollower`` and the simulation pass it inputs, and perform its actions in order. A restore of etcd ends all
-/// connections, so the copy is proven once for each connection. Connections have increasing numbers, from 1.
+/// connections, so the copy is proven once for each connection. Connections have increasing numbers, from 1. A proxy can
+/// keep them open, so an audit also checks the history every second.
 struct FollowerCore: Sendable {
     /// Names an input that gets exactly one ``Action/reply(_:_:)``.
     typealias RequestID = Int
@@ -16,6 +17,7 @@ struct FollowerCore: Sendable {
         case entryRead(Result<EtcdEntry?, EtcdError>)
         case compared(Result<(CopyComparison, EtcdListing), EtcdError>)
         case copyCompacted
+        case audited(Result<EtcdEntry?, EtcdError>)
         /// A watch response has arrived, and its parts follow.
         case receiving
         case part(RequestID, CopyPart)
@@ -43,6 +45,8 @@ struct FollowerCore: Sendable {
         case store([ReceivedChange], after: Int64, through: Int64)
         /// Ends the connection's watch, and has further calls use a new connection.
         case retire(connection: Int)
+        /// Reads one entry, beside the steps and on any connection.
+        case audit(key: [UInt8], at: Int64)
         case readRevision
         /// Puts a unique value under a watched key, so that the copy gets past revisions of keys that are not watched.
         case writeMark(connection: Int)
@@ -58,8 +62,8 @@ struct FollowerCore: Sendable {
     enum Step: Equatable, Sendable {
         case connect
         case readEntry(key: [UInt8], at: Int64)
-        /// Nil for etcd's newest revision.
-        case compare(at: Int64?)
+        /// Nil for etcd's newest revision. Reads all pages on this connection.
+        case compare(at: Int64?, connection: Int)
         case compactCopy(at: Int64)
         case watch(from: Int64, connection: Int)
     }
@@ -85,7 +89,7 @@ struct FollowerCore: Sendable {
         var succeeded: Bool
     }
 
-    enum Timer: Sendable { case reconnect, waiters }
+    enum Timer: Sendable { case reconnect, waiters, audit }
 
     enum Phase: Sendable {
         case disconnected
@@ -94,7 +98,7 @@ struct FollowerCore: Sendable {
         case connecting
         /// This fact of the sample is being read. The newer ones hold.
         case proving(connection: Int, fact: Int)
-        case comparing(isAtNewest: Bool)
+        case comparing(isAtNewest: Bool, connection: Int)
         case catchingUp(EtcdListing)
         case watching(connection: Int)
         case endingWatch
@@ -110,6 +114,7 @@ struct FollowerCore: Sendable {
     /// Covers what the copy has stored.
     var sample: HistorySample = HistorySample(newest: nil, at: 0)
     var lastConnect: Duration = .zero
+    var audit: AuditState = AuditState()
     var watch: WatchState = WatchState()
     var reads: ReadState = ReadState()
     var waiting: WaitState = WaitState()
@@ -151,6 +156,8 @@ struct FollowerCore: Sendable {
         case .entryRead(let result): entryRead(result)
         case .compared(let result): compared(result)
         case .copyCompacted: copyCompacted()
+        case .audited(let result): audited(result)
+        case .tick(.audit): beginAudit()
         case .receiving: watch.isReceiving = true
         case .part(let id, let part): receive(part, id)
         case .progressIsOrdered(let connection): trustProgress(on: connection)

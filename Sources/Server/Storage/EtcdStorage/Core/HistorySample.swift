@@ -35,6 +35,8 @@ struct HistorySample: Sendable {
     /// The revision of the last put. Nil if the change of a later revision is unknown: a restored etcd could have changed
     /// any object there, so the facts prove nothing.
     private(set) var anchor: Int64?
+    /// The newest put, whatever has followed it.
+    private(set) var lastPut: Fact?
 
     /// For a copy that was read from etcd.
     ///
@@ -55,6 +57,7 @@ struct HistorySample: Sendable {
             anchor = revision
         }
         facts.append(Fact(key: entry.key, revision: revision, state: isDeletion ? .absent : .entry(entry)))
+        if !isDeletion { lastPut = facts.last }
         facts.removeFirst(max(0, facts.count - Self.factsMax))
     }
 
