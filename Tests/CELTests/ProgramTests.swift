@@ -32,6 +32,43 @@ import Wire
         } catch { return "\(error)" }
     }
 
+    /// Expressions, and for each one its first error in a new rule. All of them compile, as a stored rule must.
+    @Test("is checked more strictly in a new rule", arguments: try Case.load("new-rules"))
+    func newRules(_ example: Case) throws {
+        let user = CELType.object(ObjectType(source: .fields(["name": .string], name: "kubernetes.UserInfo")))
+        let environment = Environment(variables: ["x": .dyn, "text": .string, "user": user])
+        let answers: [String] = try example.script.map { line in
+            let error: CompilationError? = try Program(line.text, in: environment).errorInNewRule
+            return error.map { String($0.message.split(separator: "\n")[0]) } ?? "valid"
+        }
+        #expect(answers == example.expected)
+    }
+
+    @Test(
+        "reads a field as Kubernetes does",
+        arguments: [
+            (#"{"type": "integer"}"#, "1", "1"),
+            (#"{"type": "integer"}"#, "1.0", "invalid data, expected int, got float64"),
+            (
+                #"{"x-kubernetes-int-or-string": true}"#, "1.0",
+                "invalid data, expected XIntOrString value to be either a string or integer"
+            ),
+            (#"{"type": "number"}"#, "1.5", "1.5"),
+            (#"{"type": "string", "format": "byte"}"#, #""YWI=""#, "ab"),
+            (
+                #"{"type": "string", "format": "byte"}"#, #""YW+/""#,
+                "Invalid byte formatted string YW+/: illegal base64 data at input byte 2"
+            ),
+        ])
+    func fields(schema: String, json: String, expected: String) throws {
+        let node: SchemaNode = try StructuralSchema(json: Array(schema.utf8)).root
+        let value = try Value(json: Array(json.utf8))
+        do throws(EvaluationError) {
+            let answer: String = Self.answer("string(x)", ["x": try CELValue(value, node)])
+            #expect(answer == "\"\(expected)\"")
+        } catch { #expect(error.description == expected) }
+    }
+
     @Test("costs what it costs in Kubernetes", arguments: try Case.load("costs"))
     func costs(_ example: Case) throws {
         var variables: [String: CELValue] = [:]

@@ -1,5 +1,6 @@
 """CEL expressions have the same values in the admission policies of kube-apiserver and of Martlet."""
 
+import json
 import pathlib
 import random
 import re
@@ -11,8 +12,9 @@ from waiting import eventually
 
 LINES = pathlib.Path(__file__).with_name("twin-expressions.txt").read_text().splitlines()
 FORMATS_PER_SEED = 10
-#: Blocks in which Go's and Swift's versions of Unicode have the same characters.
-CODE_POINTS = [range(0x80), range(0x80, 0x400), range(0x2000, 0x2070)]
+QUANTITIES_PER_SEED = 20
+#: The last block has characters of Unicode 15.1, which Go lacks.
+CODE_POINTS = [range(0x80), range(0x80, 0x400), range(0x2000, 0x2070), range(0x2FF0, 0x3000)]
 
 
 def random_format(chance: random.Random) -> str:
@@ -25,16 +27,28 @@ def random_format(chance: random.Random) -> str:
     return f"'{clauses}'.format([{tie!r}, {number!r}, {number!r}, [{number!r}], ['{text}']])"
 
 
+def random_amounts(chance: random.Random) -> str:
+    """Conversions of two quantities, their sum, their difference and a duration, with few or many digits."""
+
+    def number(whole: list[int], fraction: list[int]) -> str:
+        decimals = chance.choice(fraction)
+        digits = str(chance.randrange(10 ** chance.choice(whole)))
+        return digits + (f".{chance.randrange(10**decimals):0{decimals}}" if decimals else "")
+
+    suffixes = ["", "n", "m", "k", "E", "Ki", "Gi", "Ei", "e-12", "e2"]
+    a, b = (f"quantity('{number([0, 1, 3, 18], [0, 0, 1, 10])}{chance.choice(suffixes)}')" for _ in range(2))
+    amounts = f"[{a}, {b}, {a}.add({b}), {a}.sub({b})].map(q, string(q.asApproximateFloat()) + string(q.isInteger()))"
+    return f"{amounts} + [string(duration('{number([1, 6], [3, 9, 22])}{chance.choice('hms')}'))]"
+
+
 CHANCES = [random.Random(seed) for seed in seeds([1])]
 EXPRESSIONS = [
     *(line for line in LINES if line and not line.startswith("#")),
     *(random_format(chance) for chance in CHANCES for _ in range(FORMATS_PER_SEED)),
+    *(random_amounts(chance) for chance in CHANCES for _ in range(QUANTITIES_PER_SEED)),
 ]
 #: docs/reference/api-differences.md lists them.
 DIFFERENT = {
-    "int('x')",
-    "'%f'.format([1])",
-    "'%d%%'.format([1, 2])",
     "double('1_0')",
     "{'a': 1, 'a': 2}",
     r"'α'.matches('\\p{Greek}')",
@@ -89,3 +103,38 @@ def test_expressions_have_the_same_values(tmp_path):
         if (theirs != ours) != (text in different)
     ]
     assert not faults, "\n".join(faults)
+
+
+@needs_kubernetes
+def test_rules_read_the_same_fields(tmp_path):
+    rule = {"x-kubernetes-validations": [{"rule": "self == self"}]}
+    fields = {
+        "count": {"type": "integer", **rule},
+        "port": {"x-kubernetes-int-or-string": True, "maxLength": 9, **rule},
+        "key": {"type": "string", "format": "byte", "maxLength": 9, **rule},
+        "plain": {"type": "integer", "default": 1.0},
+    }
+    spec = {"type": "object", "properties": fields, "x-kubernetes-validations": [{"rule": "self.plain == 1"}]}
+    schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}
+    definition = {"group": "example.com", "scope": "Cluster", "names": {"plural": "ponds", "kind": "Pond"}}
+    definition["versions"] = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
+    path = "/apis/example.com/v1/ponds"
+    twins = Twins(tmp_path)
+    try:
+        body = {"metadata": {"name": "ponds.example.com"}, "spec": definition}
+        twins.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", body)
+        eventually(lambda: all(response.status == 200 for response in twins.send(Request("GET", path))))
+        for spec, content_type, status in [
+            ({"count": 1, "port": 1, "key": "YWI="}, "application/json", 201),
+            ({"count": 1.0, "port": 1.0}, "application/yaml", 201),
+            ({"count": 1.0}, "application/json", 422),
+            ({"port": 1.0}, "application/json", 422),
+            ({"key": "YW+/"}, "application/json", 422),
+        ]:
+            pond = json.dumps({"apiVersion": "example.com/v1", "kind": "Pond", "metadata": {"name": "a"}, "spec": spec})
+            text = ("# YAML\n" if content_type.endswith("yaml") else "") + pond
+            theirs, ours = twins.send(Request("POST", path + "?dryRun=All", text.encode(), content_type))
+            assert (theirs.status, ours.status) == (status, status), (theirs.body, ours.body)
+            assert ours.body.get("message") == theirs.body.get("message")
+    finally:
+        twins.close()

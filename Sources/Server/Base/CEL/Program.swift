@@ -54,7 +54,7 @@ public struct Program: Sendable {
                     return estimator.estimate(expression).cost
                 }
             }
-        } catch { throw CompilationError(pattern: "type checking \(error)") }
+        } catch { throw CompilationError(instantiation: "type checking \(error)") }
         return try result.get()
     }
 
@@ -63,20 +63,8 @@ public struct Program: Sendable {
         for child in expression.children { collect(child, &names) }
     }
 
-    /// Why the expression is rejected in a new rule, although it works in one that an earlier version has stored.
-    public var errorInNewRule: CompilationError? {
-        Self.signMethod(in: expression).map {
-            let message =
-                "found no matching overload for 'sign' applied to 'kubernetes.Quantity.()': use sign(quantity)"
-            return CompilationError([CompilationError.Issue(message: message, offset: $0.offset)], in: source)
-        }
-    }
-
-    private static func signMethod(in expression: Expression) -> Expression? {
-        if case .call("sign", target: .some, let arguments) = expression.kind, arguments.isEmpty { return expression }
-        for child in expression.children { if let found = signMethod(in: child) { return found } }
-        return nil
-    }
+    /// Why the expression is rejected in a new rule, although it runs in one that an earlier version has stored.
+    public var errorInNewRule: CompilationError? { NewRuleCheck.error(in: expression, source: source) }
 
     /// The type of the expression's value.
     public var type: CELType { expression.type }
@@ -125,7 +113,7 @@ public struct Program: Sendable {
         throws(EvaluationError) -> CELValue
     {
         var evaluator = Evaluator(variables, costMax: costMax)
-        defer { cost += evaluator.cost }
+        defer { cost += evaluator.cost.value }
         try EvaluationError.charge(steps: 10)
         // Not every caller has a budget.
         let result: Result<CELValue, EvaluationError>

@@ -99,22 +99,18 @@ private struct DurationParser {
         return product + part(fraction, of: unit)
     }
 
-    /// The fraction of a unit, rounded down; always less than the unit.
+    /// The fraction of a unit, computed with doubles as in Go; at most the unit.
     private func part(_ digits: TextBytes, of unit: UInt64) -> UInt64 {
-        var (number, scale): (UInt64, UInt64) = (0, 1)
-        for digit in digits.prefix(6) {
-            number = number * 10 + UInt64(digit - UInt8(ascii: "0"))
+        var number: UInt64 = 0
+        var scale: Double = 1
+        for digit in digits {
+            guard number <= magnitudeMax / 10 else { break }
+            let next: UInt64 = number * 10 + UInt64(digit - UInt8(ascii: "0"))
+            guard next <= magnitudeMax else { break }
+            number = next
             scale *= 10
         }
-        let coarse = number * unit
-        var (nanoseconds, rest) = coarse.quotientAndRemainder(dividingBy: scale)
-        for digit in digits.dropFirst(6).prefix(9) where rest < .max / 100 && scale < .max / 100 {
-            scale *= 10
-            rest = rest * 10 + UInt64(digit - UInt8(ascii: "0")) * unit
-            nanoseconds += rest / scale
-            rest %= scale
-        }
-        return nanoseconds
+        return UInt64(Double(number) * (Double(unit) / scale))
     }
 
     private func scanUnit(_ rest: inout TextBytes) throws(GoDurationError) -> UInt64 {

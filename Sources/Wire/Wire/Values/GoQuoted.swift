@@ -33,6 +33,8 @@ extension Unicode.Scalar {
     /// Whether Go treats the character as printable: letters, marks, numbers, punctuation, symbols, the ASCII space.
     private var isPrintable: Bool {
         if isASCII { return true }
+        // Go's tables are from Unicode 15.0.
+        guard let age = properties.age, (age.major, age.minor) <= (15, 0) else { return false }
         return switch properties.generalCategory {
         case .control, .format, .surrogate, .privateUse, .unassigned, .spaceSeparator,
             .lineSeparator, .paragraphSeparator:

@@ -1,11 +1,11 @@
 /// A parsed quantity: its amount, its units, and whether the text is canonical.
-struct ParsedQuantity {
-    private(set) var amount = Quantity.Amount.zero
-    private(set) var format = Quantity.Format.decimalSI
+package struct ParsedQuantity {
+    package private(set) var amount = Quantity.Amount.zero
+    package private(set) var format = Quantity.Format.decimalSI
     /// Kubernetes keeps texts of up to 18 digits that are nearly canonical, such as `+5` and `1.500`.
     private(set) var keepsText = false
-    /// Whether Kubernetes holds it as a 64-bit number with an exponent of at least zero.
-    private(set) var hasIntegerForm: Bool = false
+    /// Whether Kubernetes holds it as a 64-bit number, with the exponent of ``amount``.
+    package private(set) var isShort: Bool = false
 
     /// Larger exponents have no use, and the sum of two must not overflow.
     static let exponentMax: Int = 1 << 30
@@ -13,7 +13,7 @@ struct ParsedQuantity {
     /// Zero.
     init() {}
 
-    init(_ bytes: some Collection<UInt8>) throws(QuantityError) {
+    package init(_ bytes: some Collection<UInt8>) throws(QuantityError) {
         guard !bytes.isEmpty else { throw .format }
         var scanner = QuantityScanner(rest: bytes[...])
         scanner.scanNumber()
@@ -24,7 +24,7 @@ struct ParsedQuantity {
             .multiplied(by: Int128(1) << Int128(suffix.powerOfTwo))
         if exponent >= -9, scanner.isShort(with: suffix) {
             amount = number
-            hasIntegerForm = exponent >= 0
+            isShort = true
             keepsText = scanner.isNearlyCanonical(with: suffix)
         } else {
             bound(number)

@@ -40,13 +40,6 @@ public struct Quantity: Hashable, Sendable {
         }
     }
 
-    /// Whether Kubernetes reads a text as an integer. It does not for `1.5Gi`, `2000m` or `1.0`, although they are whole.
-    ///
-    /// - Source: k8s.io/apimachinery, `resource.Quantity.AsInt64`.
-    public static func hasIntegerForm(_ text: String) -> Bool {
-        do throws(QuantityError) { return try ParsedQuantity(text.utf8).hasIntegerForm } catch { return false }
-    }
-
     /// The quantity of an amount, in `format` if that represents it exactly.
     public init(_ amount: Amount, format: Format = .decimalSI) {
         text = amount.canonicalText(format)

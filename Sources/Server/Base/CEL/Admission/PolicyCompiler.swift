@@ -30,8 +30,9 @@ public struct PolicyCompiler: Sendable {
     public func issues(in source: String) -> String? {
         let environment = Environment.admission(
             object: object, parameter: parameter, variables: types, hasAuthorizer: true)
-        do throws(CompilationError) { _ = try Program(source, in: environment) } catch { return error.description }
-        return nil
+        do throws(CompilationError) { return try Program(source, in: environment).errorInNewRule?.description } catch {
+            return error.description
+        }
     }
 
     public func compile(_ source: String, _ purpose: AdmissionExpression.Purpose) -> AdmissionExpression {

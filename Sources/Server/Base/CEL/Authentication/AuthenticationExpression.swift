@@ -32,6 +32,7 @@ public struct AuthenticationExpression: Sendable {
         do throws(CompilationError) {
             program = try Program(source, in: Environment(variables: [variable.rawValue: variable.type]))
         } catch { throw Problem(description: error.message) }
+        if let error = program.errorInNewRule { throw Problem(description: error.message) }
         guard !isCondition || program.type == .bool else { throw Problem(description: "must evaluate to bool") }
     }
 

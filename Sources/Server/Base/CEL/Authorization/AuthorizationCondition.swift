@@ -40,6 +40,7 @@ public struct AuthorizationCondition: Sendable {
         self.source = source
         do throws(CompilationError) {
             program = try Program(source, in: Environment(variables: [Self.variable: Self.request]))
+            if let error = program.errorInNewRule { throw error }
         } catch { throw Problem(description: "compilation failed: \(error.message)") }
         guard program.type == .bool else {
             throw Problem(description: "must evaluate to bool but got \(program.type)")
@@ -51,7 +52,7 @@ public struct AuthorizationCondition: Sendable {
         var cost = 0
         do throws(EvaluationError) {
             let value = try program.run([Self.variable: AuthenticationInput(claims: request).value], cost: &cost)
-            guard case .bool(let isMet) = value else { preconditionFailure("the type was checked") }
+            guard case .bool(let isMet) = value else { throw EvaluationError.noSuchOverload }
             return isMet
         } catch {
             throw Problem(description: "cel evaluation error: expression '\(source)' resulted in error: \(error)")

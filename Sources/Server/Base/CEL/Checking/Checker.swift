@@ -23,7 +23,7 @@ struct Checker {
         checker.check(expression)
         if !checker.issues.isEmpty { throw CompilationError(checker.issues, in: source) }
         for expression in checker.checked where Budget.spend() {
-            if let why = wrongPattern(in: expression) { throw CompilationError(pattern: why) }
+            if let why = wrongPattern(in: expression) { throw CompilationError(instantiation: why) }
         }
         for expression in checker.checked {
             expression.set(type: checker.types.resolved(expression.type, isFinal: true))

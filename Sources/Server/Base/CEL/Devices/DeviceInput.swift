@@ -33,7 +33,9 @@ public struct DeviceInput: Sendable {
         var capacity: [String: [String: CELValue]] = [:]
         for (name, amount) in self.capacity {
             let (domain, id) = parts(of: name)
-            capacity[domain, default: [:]][id] = .quantity(amount, hasIntegerForm: Quantity.hasIntegerForm(amount.text))
+            do throws(QuantityError) {
+                capacity[domain, default: [:]][id] = .quantity(try CELQuantity(parsing: amount.text))
+            } catch { throw EvaluationError("capacity \(name): \(error)") }
         }
         return CELValue(fields: [
             "driver": .string(driver), "allowMultipleAllocations": .bool(allowsMultipleAllocations),

@@ -3,81 +3,79 @@ internal import Wire
 /// The cost of calls, computed as in cel-go and Kubernetes' libraries.
 enum CallCost {
     /// A fraction of a text's length, rounded up.
-    private static func traversal(_ size: Int, _ factor: Double = 0.1) -> Int {
-        Int((Double(size) * factor).rounded(.up))
-    }
+    private static func traversal(_ size: Cost, _ factor: Double = 0.1) -> Cost { size.scaled(factor) }
 
-    private static func search(_ text: CELValue, _ pattern: CELValue) -> Int {
-        traversal(text.size + 1) * traversal(pattern.size, 0.25)
-    }
-
-    static func before(_ name: String, _ values: [CELValue]) -> Int {
+    static func before(_ name: String, _ values: [CELValue]) -> Cost {
         guard let first = values.first else { return 1 }
         let second = values.count > 1 ? values[1] : .null
+        // Only some calls count the characters of their arguments.
+        var one: Cost { Cost(first.size) }
+        var other: Cost { Cost(second.size) }
         switch name {
         case "_==_", "_!=_", "_<_", "_<=_", "_>_", "_>=_":
-            return first.isConstantInSize ? 1 : traversal(min(first.size, second.size))
+            return first.isConstantInSize ? 1 : traversal(Cost(min(first.size, second.size)))
         case "_+_":
             switch first {
-            case .string, .bytes: return traversal(first.size + second.size)
-            case .list(let list): return 1 + (list.count + second.size) / 10  // it is copied here
+            case .string, .bytes: return traversal(one + other)
+            case .list: return Cost(1 + (one + other).value / 10)  // it is copied here
             default: return 1
             }
         case "startsWith", "endsWith", "bytes", "jsonpatch.escapeKey", "strings.quote", "format", "url", "lowerAscii",
             "upperAscii",
             "substring", "trim", "cidr", "isIP", "isCIDR", "quantity", "isQuantity", "semver", "isSemver":
-            return traversal(first.size)
+            return traversal(one)
         case "string":
-            if case .bytes = first { return traversal(first.size) }
+            if case .bytes = first { return traversal(one) }
             return 1
         case "ip":
             if case .cidr = first { return 1 }
-            return traversal(first.size)
+            return traversal(one)
         case "@in":
-            if case .list(let list) = second { return list.count }
+            if case .list = second { return other }
             return 1
-        case "matches", "find", "findAll": return search(first, second)
-        case "contains": return traversal(first.size) * traversal(second.size)
-        case "replace": return traversal(first.size, 0.2) + growth(first, second, values)
-        case "split", "ip.isCanonical": return traversal(first.size, 0.2)
-        case "isSorted", "sum", "max", "min", "indexOf", "lastIndexOf", "sort", "distinct", "flatten", "reverse",
-            "slice":
-            return (name == "distinct" ? first.size : 1) * elements(of: first)
-        case "sets.contains", "sets.intersects": return 1 + first.size * second.size
-        case "sets.equivalent": return 1 + 2 * first.size * second.size
+        case "matches", "find", "findAll": return traversal(one + 1) * traversal(other, 0.25)
+        case "contains": return traversal(one) * traversal(other)
+        case "replace": return traversal(one, 0.2) + growth(first, second, values)
+        case "split", "ip.isCanonical": return traversal(one, 0.2)
+        case "isSorted", "sum", "max", "min", "indexOf", "lastIndexOf", "sort", "flatten", "reverse", "slice":
+            return elements(of: first)
+        case "distinct": return one * elements(of: first)
+        case "sets.contains", "sets.intersects": return one * other + 1
+        case "sets.equivalent": return one * other * 2 + 1
         case "lists.range":
-            if case .int(let count) = first { return Int(clamping: count) }
+            if case .int(let count) = first { return Cost(count) }
             return 1
         case "join":
             guard case .list(let list) = first, let items = try? list.items() else { return 1 }
-            return traversal(items.reduce(0) { $0 + $1.size } + items.count * (values.count > 1 ? second.size : 0), 0.2)
-        case "containsIP", "containsCIDR": return traversal(first.size * 3) + 1
+            let separators: Cost = values.count > 1 ? one * other : 0
+            return traversal(items.reduce(separators) { $0 + Cost($1.size) }, 0.2)
+        case "containsIP", "containsCIDR": return traversal(one * 3) + 1
         // So that one expression can ask twice.
         case "check": return 350_000
-        case "fieldSelector", "labelSelector": return 10 + traversal(second.size) + 50 * traversal(second.size, 0.5)
+        case "fieldSelector", "labelSelector": return traversal(other) + traversal(other, 0.5) * 50 + 10
         case "validate":
             guard case .format(let format) = first else { return 1 }
-            return traversal(second.size + 1) * traversal(format.patternSize, 0.25)
+            return traversal(other + 1) * traversal(Cost(format.patternSize), 0.25)
         default: return 1
         }
     }
 
     /// The part of the cost that depends on the result.
-    static func after(_ name: String, _ result: CELValue) -> Int { name == "format" ? result.size / 10 : 0 }
+    static func after(_ name: String, _ result: CELValue) -> Cost { name == "format" ? Cost(result.size / 10) : 0 }
 
     /// The maximum growth of a text by a replacement. An empty text matches between all characters.
-    private static func growth(_ text: CELValue, _ old: CELValue, _ values: [CELValue]) -> Int {
+    private static func growth(_ text: CELValue, _ old: CELValue, _ values: [CELValue]) -> Cost {
         guard values.count > 2, values[2].size > old.size else { return 0 }
-        let times = old.size == 0 ? text.size + 1 : text.size / old.size
-        return traversal(times.multipliedReportingOverflow(by: values[2].size).partialValue)
+        let times = Cost(old.size == 0 ? text.size + 1 : text.size / old.size)
+        return traversal(times * Cost(values[2].size))
     }
 
-    private static func elements(of value: CELValue) -> Int {
+    private static func elements(of value: CELValue) -> Cost {
         switch value {
-        case .string: traversal(value.size)
+        case .string: traversal(Cost(value.size))
         case .list(let list):
-            ((try? list.items()) ?? []).reduce(0) { sum, item in
-                if case .string = item { return sum + traversal(item.size) }
+            ((try? list.items()) ?? []).reduce(0) { (sum: Cost, item: CELValue) -> Cost in
+                if case .string = item { return sum + traversal(Cost(item.size)) }
                 return sum + 1
             }
         default: 1

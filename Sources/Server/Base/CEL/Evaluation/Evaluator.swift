@@ -4,23 +4,23 @@ internal import Wire
 struct Evaluator {
     /// Spending from the ``Budget`` takes longer than a step, so steps are collected.
     private static let unpaidStepsMax: Int = 32
+    private static let zeros: [CELType: CELValue] = [.uint: .uint(0), .double: .double(0), .duration: .duration(0)]
 
     private let globals: [String: CELValue]
     /// The variables of comprehensions, innermost last.
     private var variables: [(name: String, value: CELValue)] = []
     private var unpaidSteps: Int = 0
     private let costMax: Int
-    /// In units of about 50 ns, as in cel-go.
-    private(set) var cost = 0
+    private(set) var cost: Cost = 0
 
     init(_ variables: [String: CELValue], costMax: Int) {
         globals = variables
         self.costMax = costMax
     }
 
-    private mutating func spend(_ amount: Int) throws(EvaluationError) {
-        cost = cost.addingReportingOverflow(amount).overflow ? .max : cost + amount
-        if cost > costMax { throw .overBudget }
+    private mutating func spend(_ amount: Cost) throws(EvaluationError) {
+        cost = cost + amount
+        if cost.value > costMax { throw .overBudget }
     }
 
     private mutating func charge(steps: Int) throws(EvaluationError) {
@@ -145,7 +145,7 @@ struct Evaluator {
         try spend(CallCost.before(name, values))
         var result = try function.evaluate(values)
         // The sum of an empty list has the type of its items.
-        if name == "sum", expression.type == .duration, case .int = result { result = .duration(0) }
+        if name == "sum", case .int(0) = result, let zero = Self.zeros[expression.type] { result = zero }
         try spend(CallCost.after(name, result))
         return result
     }

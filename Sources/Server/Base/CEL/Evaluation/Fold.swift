@@ -16,7 +16,7 @@ struct Fold {
 
     /// The cost of one element in cel-go, without the expressions of the macro. The expanded macro reads the
     /// intermediate result and updates it.
-    var stepCost: Int {
+    var stepCost: Cost {
         switch kind {
         case .all: 3
         case .exists: 4
@@ -28,10 +28,10 @@ struct Fold {
     }
 
     /// The cost of the result: reading it, comparing a count with one, or creating the list of a filter.
-    var resultCost: Int {
+    var resultCost: Cost {
         switch kind {
         case .existsOne: 2
-        case .filter: 1 + 11 * values.count
+        case .filter: Cost(values.count) * 11 + 1
         default: 1
         }
     }

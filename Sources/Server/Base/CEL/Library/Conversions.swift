@@ -92,9 +92,7 @@ extension Library {
         case .int(let int): return .double(Double(int))
         case .uint(let uint): return .double(Double(uint))
         case .string(let text):
-            // A number that is written with digits must not overflow.
-            guard let double = Double(text), !double.isInfinite || !text.utf8.contains(where: { 0x30...0x39 ~= $0 })
-            else { throw cannot("string", a[0], to: "double") }
+            guard let double = Double(goText: text) else { throw cannot("string", a[0], to: "double") }
             return .double(double)
         default: throw .noSuchOverload
         }
@@ -107,7 +105,7 @@ extension Library {
             guard let int = Int64(exactly: uint) else { throw EvaluationError("integer overflow") }
             return .int(int)
         case .double(let double):
-            guard let int = Int64(exactly: double.rounded(.towardZero)) else {
+            guard let int = Int64(exactly: double.rounded(.towardZero)), int != .min else {
                 throw EvaluationError("integer overflow")
             }
             return .int(int)
@@ -163,7 +161,8 @@ extension Library {
     /// `1.5s`.
     private static func seconds(_ nanoseconds: Int64) -> String {
         guard (1..<1_000_000_000).contains(nanoseconds.magnitude) else {
-            return (Double(nanoseconds) / 1_000_000_000).shown + "s"
+            let (whole, rest) = nanoseconds.quotientAndRemainder(dividingBy: 1_000_000_000)
+            return (Double(whole) + Double(rest) / 1e9).shown + "s"
         }
         var digits = String(1_000_000_000 + nanoseconds.magnitude).dropFirst()
         while digits.hasSuffix("0") { digits.removeLast() }
@@ -199,6 +198,17 @@ extension Library {
 }
 
 extension Double {
+    /// Parses a number like Go's `strconv.ParseFloat`, but without underscores.
+    fileprivate init?(goText text: String) {
+        guard let double = Double(text), !text.utf8.contains(0) else { return nil }
+        let letters: [UInt8] = text.utf8.map { $0 | 0x20 }
+        if double.isNaN, !letters.elementsEqual("nan".utf8) { return nil }
+        // A number that is written with digits must not overflow, and a hexadecimal one needs an exponent.
+        if double.isInfinite, !letters.contains(UInt8(ascii: "i")) { return nil }
+        if letters.contains(UInt8(ascii: "x")), !letters.contains(UInt8(ascii: "p")) { return nil }
+        self = double
+    }
+
     /// The result of `string()`. Like Go's `%g`, it has an exponent from one million up.
     fileprivate var converted: String {
         let text: String = "\(magnitude)"

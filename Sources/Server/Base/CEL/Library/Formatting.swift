@@ -5,30 +5,11 @@ extension Library {
     /// `'%s has %d'.format([a, b])`.
     static let format: Function.Evaluate = { (a) throws(EvaluationError) in
         guard case .list(let list) = a[1] else { throw .noSuchOverload }
-        var arguments = try list.items()[...]
+        let arguments = try list.items()
+        var format = FormatString(try text(a[0]), argumentCount: arguments.count)
         var result = ""
-        var rest = try text(a[0]).unicodeScalars[...]
-        while let scalar = rest.popFirst() {
-            guard scalar == "%" else {
-                result.unicodeScalars.append(scalar)
-                continue
-            }
-            if rest.first == "%" {
-                rest.removeFirst()
-                result.append("%")
-                continue
-            }
-            var precision: Int?
-            if rest.first == "." {
-                let digits = rest.dropFirst().prefix { $0 >= "0" && $0 <= "9" }
-                precision = Int(String(digits)) ?? 0
-                rest = rest.dropFirst(1 + digits.count)
-            }
-            guard let clause = rest.popFirst() else { throw EvaluationError("unexpected end of string") }
-            guard let argument = arguments.popFirst() else {
-                throw EvaluationError("index \(try list.items().count) out of range")
-            }
-            result += try formatted(argument, Character(clause), precision)
+        while let (clause, index) = try format.next(appendingTo: &result) {
+            result += try formatted(arguments[index], clause)
         }
         return .string(result)
     }
@@ -36,13 +17,12 @@ extension Library {
     private static let precisionMax = 1000
     private static let specialNumbers: [String: Double] = ["NaN": .nan, "Infinity": .infinity, "-Infinity": -.infinity]
 
-    private static func formatted(_ value: CELValue, _ clause: Character, _ precision: Int?)
-        throws(EvaluationError) -> String
-    {
-        let digits = min(precision ?? 6, precisionMax)
+    private static func formatted(_ value: CELValue, _ clause: FormatString.Clause) throws(EvaluationError) -> String {
+        let digits = min(clause.precision ?? 6, precisionMax)
+        let isUpper: Bool = clause.letter == "X"
         try EvaluationError.charge(steps: 4, bytes: 4 * (digits + value.textBytes))
-        switch (clause, value) {
-        case ("s", _): return try shown(value)
+        switch (clause.letter, value) {
+        case ("s", _) where clause.accepts(value.type): return try shown(value)
         case ("d", .int(let int)): return String(int)
         case ("d", .uint(let uint)): return String(uint)
         case ("b", .int(let int)): return String(int, radix: 2)
@@ -50,10 +30,10 @@ extension Library {
         case ("b", .bool(let bool)): return bool ? "1" : "0"
         case ("o", .int(let int)): return String(int, radix: 8)
         case ("o", .uint(let uint)): return String(uint, radix: 8)
-        case ("x", .int(let int)), ("X", .int(let int)): return String(int, radix: 16, uppercase: clause == "X")
-        case ("x", .uint(let uint)), ("X", .uint(let uint)): return String(uint, radix: 16, uppercase: clause == "X")
-        case ("x", .string(let text)), ("X", .string(let text)): return hex(Array(text.utf8), clause == "X")
-        case ("x", .bytes(let bytes)), ("X", .bytes(let bytes)): return hex(bytes, clause == "X")
+        case ("x", .int(let int)), ("X", .int(let int)): return String(int, radix: 16, uppercase: isUpper)
+        case ("x", .uint(let uint)), ("X", .uint(let uint)): return String(uint, radix: 16, uppercase: isUpper)
+        case ("x", .string(let text)), ("X", .string(let text)): return hex(Array(text.utf8), isUpper)
+        case ("x", .bytes(let bytes)), ("X", .bytes(let bytes)): return hex(bytes, isUpper)
         case ("f", .double(let double)):
             let text: String = double.localized(decimals: digits)
             try EvaluationError.charge(steps: 0, bytes: 4 * text.utf8.count)
@@ -64,25 +44,10 @@ extension Library {
             return String(repeating: " ", count: max(0, digits - text.unicodeScalars.count)) + text
         case ("f", .string(let text)), ("e", .string(let text)):
             guard let double = specialNumbers[text] else { fallthrough }
-            return try formatted(.double(double), clause, precision)
-        default:
-            guard let rule = rules[clause] else {
-                throw EvaluationError("could not parse formatting clause: unrecognized formatting clause \"\(clause)\"")
-            }
-            throw EvaluationError("error during formatting: \(rule), was given \(value.type.plainName)")
+            return try formatted(.double(double), clause)
+        default: throw clause.mismatch(value.type)
         }
     }
-
-    /// The values that the clauses can format.
-    private static let rules: [Character: String] = {
-        let hex = "only integers, byte buffers, and strings can be formatted as hex"
-        return [
-            "d": "decimal clause can only be used on integers", "o": "octal clause can only be used on integers",
-            "f": "fixed-point clause can only be used on doubles",
-            "e": "scientific clause can only be used on doubles",
-            "b": "only integers and bools can be formatted as binary", "x": hex, "X": hex,
-        ]
-    }()
 
     private static func hex(_ bytes: [UInt8], _ isUpper: Bool) -> String {
         isUpper ? Hexadecimal.encode(bytes).uppercased() : Hexadecimal.encode(bytes)
@@ -98,6 +63,9 @@ extension Library {
     private static func written(_ value: CELValue) throws(EvaluationError) -> String {
         /// In a list or a map, a value is written as in an expression.
         func literal(_ value: CELValue) throws(EvaluationError) -> String {
+            if case .opaque(let type) = value.type {
+                throw EvaluationError("error during formatting: no formatting function for \(type.rawValue)")
+            }
             let text: String = try written(value)
             let literal: String =
                 switch value {
@@ -121,7 +89,12 @@ extension Library {
             return "[\(texts.joined(separator: ", "))]"
         case .map(let map):
             var entries: [(key: String, value: String)] = []
-            for entry in try map.entries() { entries.append((try literal(entry.key), try literal(entry.value))) }
+            for entry in try map.entries() {
+                if case .double = entry.key {
+                    throw EvaluationError("error during formatting: no formatting function for map key of type double")
+                }
+                entries.append((try literal(entry.key), try literal(entry.value)))
+            }
             let texts: [String] = entries.sorted { $0.key.precedes($1.key) }.map { "\($0.key):\($0.value)" }
             return "{\(texts.joined(separator: ", "))}"
         default:

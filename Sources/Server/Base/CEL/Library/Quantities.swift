@@ -41,29 +41,26 @@ extension Library {
     private static let functions: [String: Function.Evaluate] = [
         "quantity": { (a) throws(EvaluationError) in
             let text = try text(a[0])
-            do throws(QuantityError) {
-                return .quantity(try Quantity(parsing: text), hasIntegerForm: Quantity.hasIntegerForm(text))
-            } catch { throw EvaluationError(error.description) }
+            do throws(QuantityError) { return .quantity(try CELQuantity(parsing: text)) } catch {
+                throw EvaluationError(error.description)
+            }
         },
         "isQuantity": { (a) throws(EvaluationError) in
             let text = try text(a[0])
             return .bool((try? Quantity(parsing: text)) != nil)
         },
-        "sign": { (a) throws(EvaluationError) in .int(Int64(try quantity(a[0]).sign)) },
+        "sign": { (a) throws(EvaluationError) in .int(Int64(try quantity(a[0]).value.sign)) },
         "isGreaterThan": { (a) throws(EvaluationError) in .bool(try order(a) > 0) },
         "isLessThan": { (a) throws(EvaluationError) in .bool(try order(a) < 0) },
         "compareTo": { (a) throws(EvaluationError) in .int(Int64(try order(a))) },
-        "asApproximateFloat": { (a) throws(EvaluationError) in
-            let amount = try quantity(a[0]).amount
-            return .double(Double("\(amount.mantissa)e\(amount.exponent)") ?? 0)
-        },
+        "asApproximateFloat": { (a) throws(EvaluationError) in .double(try quantity(a[0]).approximation) },
         "asInteger": { (a) throws(EvaluationError) in
-            guard let int = try integer(a[0]) else { throw EvaluationError("cannot convert value to integer") }
+            guard let int = try quantity(a[0]).integer else { throw EvaluationError("cannot convert value to integer") }
             return .int(int)
         },
-        "isInteger": { (a) throws(EvaluationError) in .bool(try integer(a[0]) != nil) },
-        "add": { (a) throws(EvaluationError) in try combined(a, +) },
-        "sub": { (a) throws(EvaluationError) in try combined(a, -) },
+        "isInteger": { (a) throws(EvaluationError) in .bool(try quantity(a[0]).integer != nil) },
+        "add": { (a) throws(EvaluationError) in .quantity(try quantity(a[0]).combined(with: quantity(a[1]), +)) },
+        "sub": { (a) throws(EvaluationError) in .quantity(try quantity(a[0]).combined(with: quantity(a[1]), -)) },
         "semver": { (a) throws(EvaluationError) in .semver(try version(a)) },
         "isSemver": { (a) throws(EvaluationError) in
             do throws(EvaluationError) { _ = try version(a) } catch {
@@ -86,27 +83,12 @@ extension Library {
     ]
 
     /// Returns a quantity, or converts a number to one.
-    private static func quantity(_ value: CELValue) throws(EvaluationError) -> Quantity {
+    private static func quantity(_ value: CELValue) throws(EvaluationError) -> CELQuantity {
         switch value {
-        case .quantity(let quantity, _): return quantity
-        case .int(let int): return Quantity(Int(int), format: .decimalExponent)
+        case .quantity(let quantity): return quantity
+        case .int(let int): return CELQuantity(int)
         default: throw .noSuchOverload
         }
-    }
-
-    private static func combined(_ a: [CELValue], _ operation: (Quantity, Quantity) -> Quantity)
-        throws(EvaluationError) -> CELValue
-    {
-        let hasFraction = a.contains { if case .quantity(let one, false) = $0 { !one.isZero } else { false } }
-        return .quantity(operation(try quantity(a[0]), try quantity(a[1])), hasIntegerForm: !hasFraction)
-    }
-
-    /// Returns nil unless the quantity has an integer form, and fits in 64 bits.
-    private static func integer(_ value: CELValue) throws(EvaluationError) -> Int64? {
-        if case .quantity(_, hasIntegerForm: false) = value { return nil }
-        let quantity = try quantity(value)
-        let units = Int64(quantity.units)
-        return Quantity(Int(units)).compare(quantity) == 0 ? units : nil
     }
 
     private static func semver(_ value: CELValue) throws(EvaluationError) -> SemanticVersion {
@@ -122,6 +104,6 @@ extension Library {
 
     private static func order(_ a: [CELValue]) throws(EvaluationError) -> Int {
         if case .semver(let one) = a[0] { return one.compare(try semver(a[1])) }
-        return try quantity(a[0]).compare(quantity(a[1]))
+        return try quantity(a[0]).value.compare(quantity(a[1]).value)
     }
 }

@@ -167,13 +167,14 @@ extension Library {
 
     private static let replace: Function.Evaluate = { (a) throws(EvaluationError) in
         let (text, old, new) = (try scalars(a[0]), try scalars(a[1]), try scalars(a[2]))
-        var left = a.count > 3 ? try number(a[3]) : -1
+        let countMax = a.count > 3 ? try number(a[3]) : -1
+        var count = 0
         var result: [Unicode.Scalar] = []
         var index = 0
         while index <= text.count {
-            if left != 0, text[index...].starts(with: old) {
+            if count != countMax, text[index...].starts(with: old) {
                 result += new
-                left -= 1
+                count += 1
                 index += old.count
                 if !old.isEmpty { continue }
             }

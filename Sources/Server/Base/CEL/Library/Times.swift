@@ -63,10 +63,10 @@ extension Library {
     private static func offset(_ zone: String, at time: Timestamp) throws(EvaluationError) -> Int64 {
         guard zone.contains(":") else { return Int64(try TimeZoneDatabase.zone(zone).offset(at: time.seconds)) }
         let sign: Int64 = zone.hasPrefix("-") ? -1 : 1
-        let parts = zone.drop { $0 == "-" || $0 == "+" }.split(separator: ":")
-        guard parts.count == 2, let hours = Int64(parts[0]), let minutes = Int64(parts[1]), 0...23 ~= hours,
+        let parts = zone.split(separator: ":", omittingEmptySubsequences: false)
+        guard parts.count == 2, let hours = Int64(parts[0]), let minutes = Int64(parts[1]), hours.magnitude <= 23,
             0...59 ~= minutes
         else { throw EvaluationError("unknown time zone \(zone)") }
-        return sign * (hours * 3600 + minutes * 60)
+        return hours * 3600 + sign * minutes * 60
     }
 }

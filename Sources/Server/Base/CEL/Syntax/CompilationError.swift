@@ -14,8 +14,8 @@ public struct CompilationError: Error, Hashable, Sendable, CustomStringConvertib
     /// The description after what has failed, as in Kubernetes' errors.
     public let message: String
 
-    /// An invalid pattern, which cel-go finds after it has checked an expression.
-    init(pattern why: String) {
+    /// An invalid pattern or constant, which cel-go finds after it has checked an expression.
+    init(instantiation why: String) {
         description = why
         message = "program instantiation failed: \(why)"
     }

@@ -83,7 +83,7 @@ final class Expression: @unchecked Sendable {
 
 /// A macro over the elements of a list or the keys of a map: `list.all(x, x > 0)`.
 struct Comprehension {
-    enum Kind: String {
+    enum Kind: String, CaseIterable {
         case all, exists, existsOne, map, filter, transformList, transformMap, transformMapEntry
         /// `optional.optMap(x, ...)`: applies to the value, if there is one.
         case optMap, optFlatMap

@@ -16,7 +16,7 @@ extension CELValue {
         case (.optional(nil), .optional(nil)): return true
         case (.optional(let one?), .optional(let other?)): return try one.equals(other)
         case (.type(let one), .type(let other)): return one.plainName == other.plainName
-        case (.quantity(let one, _), .quantity(let other, _)): return one.compare(other) == 0
+        case (.quantity(let one), .quantity(let other)): return one.value.compare(other.value) == 0
         case (.url(let one), .url(let other)): return one == other
         case (.ip(let one), .ip(let other)): return one == other
         case (.cidr(let one), .cidr(let other)): return one == other

@@ -1,3 +1,4 @@
+import Encodings
 public import Wire
 
 /// A value during the evaluation of an expression.
@@ -16,8 +17,7 @@ public enum CELValue: Sendable {
     indirect case map(CELMap)
     indirect case optional(CELValue?)
     case type(CELType)
-    /// Only a quantity with an integer form can be converted to an integer.
-    indirect case quantity(Quantity, hasIntegerForm: Bool)
+    indirect case quantity(CELQuantity)
     indirect case url(WebURL)
     indirect case ip(IPAddress)
     indirect case cidr(AddressRange)
@@ -76,7 +76,7 @@ extension CELValue {
     /// Converts a value of free-form JSON.
     ///
     /// - Parameter node: Its schema; nil if there is none, so that the type follows from the value.
-    /// - Throws: An error if the value does not match its schema. Validated objects always match.
+    /// - Throws: An error if the value does not match its schema, or if an integer is written as `1.0`.
     public init(_ value: Value, _ node: SchemaNode? = nil, isResource: Bool = false) throws(EvaluationError) {
         switch value {
         case .null:
@@ -86,7 +86,10 @@ extension CELValue {
             self = .null
         case .bool(let bool): self = .bool(bool)
         case .int(let int): self = node?.kind == .number ? .double(Double(int)) : .int(int)
-        case .double(let double): self = node?.kind == .integer ? .int(try Self.int(double)) : .double(double)
+        case .double where node?.kind == .integer: throw EvaluationError("invalid data, expected int, got float64")
+        case .double where node?.kind == .intOrString:
+            throw EvaluationError("invalid data, expected XIntOrString value to be either a string or integer")
+        case .double(let double): self = .double(double)
         case .string(let text): self = try Self.text(text, node)
         case .list(let list): self = .list(CELList(list, node))
         case .map(let map): self = .map(CELMap(map, node, isResource: isResource || node?.isEmbeddedResource ?? false))
@@ -98,11 +101,6 @@ extension CELValue {
 
     /// Creates a map with string keys.
     public init(fields: [String: CELValue]) { self = .map(CELMap(fields: fields)) }
-
-    private static func int(_ double: Double) throws(EvaluationError) -> Int64 {
-        guard let int = Int64(exactly: double) else { throw EvaluationError("invalid data, expected int") }
-        return int
-    }
 
     private static func text(_ text: String, _ node: SchemaNode?) throws(EvaluationError) -> CELValue {
         guard let node, node.kind == .string, let format = node.textFormat else { return .string(text) }
@@ -118,39 +116,16 @@ extension CELValue {
             }
             return .timestamp(time)
         case "byte":
-            guard let bytes = [UInt8](base64: text) else {
-                throw EvaluationError("Invalid byte formatted string \(text.quotedForCEL)")
+            // Kubernetes validates the field in the standard alphabet, but decodes it in the URL-safe one.
+            var offset: Int? = Array(text.utf8).firstIndex { $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "/") }
+            switch Base64.decode(utf8: text.utf8) {
+            case .success(let bytes): if offset == nil { return .bytes(bytes) }
+            case .failure(let error): offset = error.offset
             }
-            return .bytes(bytes)
+            throw EvaluationError(
+                "Invalid byte formatted string \(text): illegal base64 data at input byte \(offset ?? 0)")
         default: return .string(text)
         }
-    }
-}
-
-extension [UInt8] {
-    /// Decodes base64; nil if the text is invalid.
-    init?(base64 text: String) {
-        var (bytes, bits, bitCount) = ([UInt8](), UInt32(0), 0)
-        let characters = text.utf8.filter { $0 != UInt8(ascii: "=") }
-        guard text.utf8.count % 4 == 0, text.utf8.count - characters.count <= 2 else { return nil }
-        for character in characters {
-            let value: UInt8
-            switch character {
-            case UInt8(ascii: "A")...UInt8(ascii: "Z"): value = character - UInt8(ascii: "A")
-            case UInt8(ascii: "a")...UInt8(ascii: "z"): value = character - UInt8(ascii: "a") + 26
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): value = character - UInt8(ascii: "0") + 52
-            case UInt8(ascii: "+"): value = 62
-            case UInt8(ascii: "/"): value = 63
-            default: return nil
-            }
-            bits = (bits << 6 | UInt32(value)) & 0xFFFFFF
-            bitCount += 6
-            if bitCount >= 8 {
-                bitCount -= 8
-                bytes.append(UInt8(truncatingIfNeeded: bits >> UInt32(bitCount)))
-            }
-        }
-        self = bytes
     }
 }
 

@@ -1,3 +1,4 @@
+import Encodings
 internal import RegularExpressions
 internal import Wire
 
@@ -37,7 +38,10 @@ public struct NamedFormat: Sendable {
         "byte": NamedFormat(
             name: "byte",
             problems: { text in
-                text.isEmpty || [UInt8](base64: text) == nil ? ["invalid base64"] : []
+                guard case .success = Base64.decode(utf8: text.utf8), !text.isEmpty,
+                    text.utf8.allSatisfy({ $0 > UInt8(ascii: " ") })
+                else { return ["invalid base64"] }
+                return []
             }, patternSize: 80),
         "date": NamedFormat(
             name: "date",
