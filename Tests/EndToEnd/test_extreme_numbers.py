@@ -23,7 +23,19 @@ from extreme_cluster import (
     start,
     status_when,
 )
-from extremes import BASES, NAMED, NEVER_STORED, changed, changes, find, numbers, schemas_of, version_path
+from extremes import (
+    BASES,
+    NAMED,
+    NEVER_STORED,
+    NUMBERS,
+    assign,
+    changed,
+    changes,
+    find,
+    numbers,
+    schemas_of,
+    version_path,
+)
 from members import ask, connect
 from readable import check_readable
 from seeds import seeds
@@ -133,6 +145,104 @@ def cluster(tmp_path):
         yield connection
         roll_out(connection, "last")
     assert plane.stop() == 0
+
+
+def test_controllers_compute_with_the_64_bit_numbers_of_templates(tmp_path):
+    plane = start(tmp_path)
+    connection = connect(plane, 120)
+    workloads = [base for base in itertools.chain(*BASES.values()) if "template" in base.get("spec", {})]
+    names = (f"extreme-{number}" for number in itertools.count())
+    with reporting_crashes(plane, tmp_path):
+        prepare(connection, 2000)
+        wide = [
+            (steps, value)
+            for field, steps, value in changes(plane, BASES["pods"][0])
+            if value in NUMBERS["int64"] and field.startswith("spec.") and not any(key in (0, 1) for key, _ in steps)
+        ]
+        for base in workloads:
+            paths = []
+            for steps, value in wide:
+                workload = {**changed(base, []), "metadata": {"name": "NAME"}}
+                assign(workload["spec"]["template"], steps, value)
+                paths.append(write(connection, base, json.loads(json.dumps(workload).replace("NAME", next(names))))[0])
+            assert any(paths), base["kind"]
+            for path in filter(None, paths):
+                status_when(connection, path, lambda status: any(status.values()))
+                assert ask(connection, "DELETE", path, {"propagationPolicy": "Foreground"})[0] == 200
+        roll_out(connection, "last")
+    assert plane.stop() == 0
+
+
+def define(connection, group, fields, **version):
+    """Stores a CustomResourceDefinition whose `spec` has these fields. Returns its objects' path, unless rejected."""
+    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": fields}}}
+    schema["properties"]["status"] = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+    version |= {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
+    spec = {"group": group, "scope": "Namespaced", "names": {"plural": "ponds", "kind": "Pond"}, "versions": [version]}
+    name = f"ponds.{group}"
+    body = {"metadata": {"name": name}, "spec": spec}
+    path, _ = write(connection, {"path": "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"}, body)
+    if not path:
+        return None
+    established = {"type": "Established", "status": "True"}.items()
+    status_when(connection, path, lambda status: any(established <= one.items() for one in status["conditions"] or []))
+    return f"/apis/{group}/v1/namespaces/default/ponds"
+
+
+def test_each_number_of_a_schema_meets_extreme_custom_objects(tmp_path):
+    extremes = [*NUMBERS["int64"], *NUMBERS["double"], 5e-324, 0, -1]
+    shapes = {
+        "integer": {},
+        "number": {},
+        "string": {},
+        "array": {"items": {"type": "number"}},
+        "object": {"additionalProperties": {"type": "number"}},
+    }
+    specs = [{name: value} for name in ("integer", "number") for value in extremes]
+    specs += [{"string": "a"}, {"array": extremes}, {"object": {str(value): value for value in extremes}}]
+    columns = [{"name": a + b, "type": b, "jsonPath": f".spec.{a}"} for a in shapes for b in ("integer", "number")]
+    plane = start(tmp_path)
+    connection = connect(plane, 120)
+    with reporting_crashes(plane, tmp_path):
+        keywords = find(schemas_of(plane, "/apis/apiextensions.k8s.io/v1"), "JSONSchemaProps")["properties"]
+        limits = [
+            {keyword: value}
+            for keyword, schema in keywords.items()
+            if schema.get("type") in ("integer", "number")
+            for value in [*NUMBERS[schema["format"]], 0, *([5e-324] if schema["type"] == "number" else [])]
+        ]
+        assert limits
+        for number, limit in enumerate(limits):
+            group = f"g{number}.example.com"
+            fields = {name: {"type": name, **shape, **limit} for name, shape in shapes.items()}
+            rules = {"x-kubernetes-validations": [{"rule": "self == self"}]}
+            ruled = {name: field | rules for name, field in fields.items()}
+            # A huge limit makes a rule too expensive.
+            path = define(connection, group, ruled, additionalPrinterColumns=columns)
+            path = path or define(connection, group, fields, additionalPrinterColumns=columns)
+            assert path, limit
+            for index, spec in enumerate(specs):
+                pond = {"apiVersion": f"{group}/v1", "kind": "Pond", "metadata": {"name": f"p{index}"}, "spec": spec}
+                write(connection, {"path": path}, pond)
+            headers = {"Authorization": "Bearer admin-token", "Accept": "application/json;as=Table;g=meta.k8s.io;v=v1"}
+            connection.request("GET", path, headers=headers)
+            assert json.load(connection.getresponse())["kind"] == "Table"
+    assert plane.stop() == 0
+
+
+def test_the_scale_of_a_custom_object_has_32_bits(cluster):
+    """Its replicas are not limited until its definition gets the subresource."""
+    fields = {"replicas": {"type": "integer"}}
+    path = define(cluster, "example.com", fields)
+    for index, count in enumerate(NUMBERS["int64"]):
+        content = {"spec": {"replicas": count}, "status": {"replicas": count}}
+        create(cluster, path, f"p{index}", apiVersion="example.com/v1", kind="Pond", **content)
+    scale = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}
+    define(cluster, "example.com", fields, subresources={"scale": scale})
+    for index, count in enumerate(NUMBERS["int32"]):
+        eventually(lambda index=index: ask(cluster, "GET", f"{path}/p{index}/scale")[0] == 200)
+        found = read(cluster, f"{path}/p{index}/scale")
+        assert (found["spec"]["replicas"], found["status"]["replicas"]) == (count, count)
 
 
 def requesting(*amounts, **spec):

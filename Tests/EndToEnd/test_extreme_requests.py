@@ -1,10 +1,12 @@
-"""No number in a request's options, in metadata or in an object that is not stored ends the server."""
+"""No number in a request's options, in metadata, in an object that is not stored or in a flag ends the server."""
 
 import base64
 import contextlib
 import itertools
 import json
 import random
+import re
+import subprocess
 import urllib.parse
 
 import pytest
@@ -26,6 +28,7 @@ from extreme_cluster import (
 )
 from extremes import BASES, changed, changes, mixtures
 from members import ask, connect
+from plane import BIN, ControlPlane
 from seeds import seeds
 
 INT64 = [2**63 - 1, 2**63 - 2, -(2**63), 2**31 - 1, -(2**31), -1, 0]
@@ -151,3 +154,27 @@ def test_metadata_and_annotations(tmp_path):
             spec = {"replicas": 1 + step % 2, "template": {"metadata": {"annotations": {"step": str(step % 2)}}}}
             generation = patch(connection, f"{DEPLOYMENTS}/web", {"spec": spec})[1]["metadata"]["generation"]
             status_when(connection, f"{DEPLOYMENTS}/web", lambda it, n=generation: it["observedGeneration"] >= n)
+
+
+def test_flags(tmp_path):
+    """A flag whose default is a number either refuses an extreme one, or the server works with it."""
+    usage = subprocess.run([BIN / "martlet", "serve", "--help-hidden"], check=True, capture_output=True, text=True)
+    entries = [" ".join(entry.split()) for entry in re.split(r"\n(?=  -)", usage.stdout)]
+    flags = [found[1] for entry in entries if (found := re.search(r"(--[\w-]+) <.*\(default: \d+\)", entry))]
+    assert "--max-requests-inflight" in flags
+    failures = []
+    for index, (flag, number) in enumerate(itertools.product(flags, [2**63 - 1, -(2**63)])):
+        folder = tmp_path / str(index)
+        folder.mkdir()
+        audit = ("--audit-log-path", folder / "audit.log", "--audit-policy-file", folder / "policy.yaml")
+        audit[-1].write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}")
+        plane = ControlPlane(folder, "--unsafe-no-fsync=true", *audit, f"{flag}={number}")
+        plane.launch()
+        if line := plane.process.stdout.readline():
+            plane.url = line.split()[1]
+            with reporting_crashes(plane, folder):
+                assert ask(connect(plane, 120), "GET", PODS)[0] == 200
+            plane.stop()
+        if plane.process.wait() < 0:
+            failures.append((flag, number, plane.process.returncode))
+    assert failures == []

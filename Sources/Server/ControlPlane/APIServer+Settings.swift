@@ -103,7 +103,8 @@ extension AuditLog {
 
 extension Settings {
     fileprivate var limits: RequestLimits {
-        let total = requestsMax + mutatingRequestsMax
+        // Priority levels multiply the total by percentages of 32 bits.
+        let total = Int(Int32(clamping: requestsMax)) + Int(Int32(clamping: mutatingRequestsMax))
         return hasPriorities && total > 0
             ? RequestLimits(dividing: total) : RequestLimits(reading: requestsMax, changing: mutatingRequestsMax)
     }
