@@ -32,7 +32,9 @@ private func rules(_ verdicts: [Verdict]) -> [Rule] { verdicts.flatMap(\.finding
     func largeObjects(size: Int, expected: [Rule]) async throws {
         let container = "{name: a, image: a, args: [\(String(repeating: "x", count: size))]}"
         let pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {containers: [\(container)]}"
-        #expect(rules(try await Validator.check(entries(pod))) == expected)
+        let verdicts = try await Validator.check(entries(pod))
+        #expect(rules(verdicts) == expected)
+        #expect(verdicts.flatMap(\.findings).contains { $0.severity == .error } == expected.contains(.objectSize))
     }
 
     @Test func unitsShareOnlyWhatIsDefined() async throws {

@@ -10,8 +10,6 @@ struct ApplyCheck {
 
     private static let lastApplied: String = "kubectl.kubernetes.io/last-applied-configuration"
     private static let annotationBytesMax: Int = 256 << 10
-    /// The default of etcd's `--max-request-bytes`.
-    private static let storedBytesMax: Int = 1536 << 10
 
     init(_ manifest: Manifest, content: ValueMap, _ resource: ResourceDefinition) {
         self.manifest = manifest
@@ -19,7 +17,7 @@ struct ApplyCheck {
         self.resource = resource
     }
 
-    /// Returns the warnings other than ``mergeFindings(_:)``.
+    /// Returns the findings other than ``mergeFindings(_:)``.
     func findings(accepted object: EncodedObject) -> [Finding] {
         [managedFields, generatedName, lastAppliedSize, storedSize(object)].compactMap { $0 }
     }
@@ -68,10 +66,21 @@ struct ApplyCheck {
     }
 
     private func storedSize(_ object: EncodedObject) -> Finding? {
-        guard object.bytes.count > Self.storedBytesMax else { return nil }
+        // An object that the server has accepted can be decoded.
+        guard object.bytes.count > EtcdSize.surelyFittingBytesMax, var tree = try? object.tree(),
+            EtcdSize.of(tree) > EtcdSize.bytesMax
+        else { return nil }
+        tree.managedFields = nil
+        let size: Int = EtcdSize.of(tree)
+        let limit: String = "etcd accepts \(EtcdSize.bytesMax) bytes by default"
+        guard size > EtcdSize.bytesMax else {
+            return manifest.finding(
+                .serverSideApply, .warning,
+                "server-side apply fails: the object is too large with its managed fields, and \(limit)",
+                suggestion: "use kubectl create or replace")
+        }
         return manifest.finding(
-            .objectSize, .warning,
-            "the object takes \(object.bytes.count) bytes, and etcd accepts \(Self.storedBytesMax) by default",
+            .objectSize, .error, "the object takes \(size) bytes, and \(limit)",
             suggestion: "move large values to other objects or to a volume")
     }
 }

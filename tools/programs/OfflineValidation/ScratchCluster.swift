@@ -47,7 +47,7 @@ final class ScratchCluster {
             now: { SystemTime().now }, makeUID: SecureRandom.uuid, random: SecureRandom.number,
             isTimeZone: { TimeZones.find($0) != nil }, sleep: { _ in })
         environment.recipeUse = .never
-        // The size is only a warning, since the limit depends on the cluster.
+        // The size has a rule of its own, which users of an etcd with a higher limit can ignore.
         environment.ownedBytesMax = .max
         var admission = AdmissionSettings()
         admission.disabledPlugins = Self.disabledPlugins

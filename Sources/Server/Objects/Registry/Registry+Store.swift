@@ -154,22 +154,20 @@ extension Registry {
         var companions = try companions(of: new, replacing: current?.tree, reservation, operation)
         companions.containers = containers
         if operation.wantsJSON { object.json = SharedJSON() }
-        let isApply: Bool = operation.write.patch == .apply
         let result: ObjectStorage.WriteResult
         do throws(StoreError) {
-            // An earlier version may have stored a larger object, which can still be applied.
-            let isExempt: Bool = isApply && current?.stored.bytes.count ?? 0 > environment.ownedBytesMax
-            if object.bytes.count > environment.ownedBytesMax, new.managedFields != nil, !isExempt { throw .tooLarge }
-            if problem != nil { throw .tooLarge }
-            result = try await put(limited: object, at: key, with: companions, for: operation)
+            guard problem == nil, fits(new, as: object, over: current, operation) else { throw .tooLarge }
+            result = try await put(object, at: key, with: companions, for: operation)
         } catch {
             // As in Kubernetes, other writes than an apply give up the managed fields.
-            guard case .tooLarge = error, !isApply, new.managedFields != nil else { throw error }
+            guard case .tooLarge = error, operation.write.patch != .apply, new.managedFields != nil else { throw error }
             var smaller = new
             smaller.managedFields = nil
             object = EncodedObject(smaller, revision: revision, lacksDefaults: lacksDefaults)
-            guard object.roundTripProblem(replacing: current?.stored) == nil else { throw .tooLarge }
-            result = try await put(limited: object, at: key, with: companions, for: operation)
+            guard object.roundTripProblem(replacing: current?.stored) == nil,
+                fits(smaller, as: object, over: current, operation)
+            else { throw .tooLarge }
+            result = try await put(object, at: key, with: companions, for: operation)
         }
         switch result {
         case .written(let revision): object.revision = revision
@@ -179,13 +177,23 @@ extension Registry {
         return .stored(object)
     }
 
-    private func put(
-        limited object: EncodedObject, at key: [UInt8], with companions: ObjectStorage.Companions,
-        for operation: Operation
-    ) async throws(StoreError) -> ObjectStorage.WriteResult {
+    /// Whether an object is small enough to be stored.
+    ///
+    /// One that is stored above the limit, by an earlier version or by an etcd with a higher limit, can be changed without
+    /// growing, can grow while it is finalized, and can be undeleted.
+    private func fits(_ new: Message, as object: EncodedObject, over current: CurrentObject?, _ operation: Operation)
+        -> Bool
+    {
+        let count: Int = object.bytes.count
+        if count <= EtcdSize.surelyFittingBytesMax { return true }
         // Text that JSON escapes can be longer in the store than in the body. Reads have the same limit.
-        guard object.bytes.count <= InputLimits.objectBytesMax else { throw .tooLarge }
-        return try await put(object, at: key, with: companions, for: operation)
+        if count > InputLimits.objectBytesMax { return false }
+        let limit: Int = environment.ownedBytesMax
+        // The dry run of Kubernetes does not reach etcd.
+        if limit == .max || operation.write.isDryRun || EtcdSize.of(new) <= limit { return true }
+        if case .undeleted = operation.body { return true }
+        guard let current, current.stored.bytes.count > limit || EtcdSize.of(current.tree) > limit else { return false }
+        return count <= current.stored.bytes.count || current.tree.metadata.isBeingDeleted
     }
 
     /// Writes an object over the version with its revision.

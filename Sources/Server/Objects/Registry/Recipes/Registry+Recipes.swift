@@ -32,6 +32,7 @@ extension Registry {
         var variables: Variables = write.variables
         choices.add(to: &variables)
         let bytes: [UInt8] = recipe.stored.filled(with: variables)
+        guard bytes.count <= EtcdSize.surelyFittingBytesMax else { return nil }
         let name: String = bytes.metadataText(Self.nameField)
         let mayBeRepeated: Bool = operation.write.requestID?.isNew == false
         if mayBeRepeated, try find(operation, name: name) != nil { return nil }
