@@ -53,6 +53,26 @@ struct AdmissionPolicyTests {
             ])
     }
 
+    @Test(
+        "that are misconfigured follow their failurePolicy, whatever their binding's actions",
+        arguments: ["Deny", "Warn", "Audit"],
+        [
+            #""paramKind":{"apiVersion":"v1","kind":"Secret"}"#,
+            #""paramKind":{"apiVersion":"example.com/v1","kind":"Absent"}"#,
+            #""auditAnnotations":[{"key":"a","valueExpression":"string(object.absent)"}]"#,
+        ])
+    func misconfigured(action: String, mistake: String) async throws {
+        for (policy, status) in [("Fail", 422), ("Ignore", 201)] {
+            let world = try await World()
+            try await world.policy(
+                "validating", "p", #""failurePolicy":"\#(policy)","validations":[{"expression":"true"}],\#(mistake)"#,
+                binding:
+                    #""paramRef":{"name":"absent","parameterNotFoundAction":"Deny"},"validationActions":["\#(action)"]"#
+            )
+            #expect(try await world.ask(map()).status == status)
+        }
+    }
+
     @Test("fail a request or not, as their failurePolicy says")
     func failures() async throws {
         for (policy, status) in [("Fail", 422), ("Ignore", 201)] {

@@ -219,23 +219,12 @@ def test_a_policy_that_ignores_failures_is_not_bypassed(tenant, outcome, make):
     assert tenant.plane.curl(CORE + "secrets/x")[0] == 404
 
 
-@pytest.mark.parametrize(
-    "spec",
-    [
-        {"validations": [{"expression": f"{DOUBLED} != {DOUBLED}"}]},
-        {"auditAnnotations": [{"key": "a", "valueExpression": "string(object.absent)"}]},
-        {"validations": [{"expression": "true"}], "paramKind": {"apiVersion": "example.com/v1", "kind": "Absent"}},
-        {"validations": [{"expression": "true"}], "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}},
-    ],
-    ids=["budget", "annotation", "kind of parameter", "parameter"],
-)
-def test_a_policy_that_only_audits_never_rejects(tenant, spec):
+def test_a_policy_that_only_audits_does_not_reject_for_its_budget(tenant):
     group = "/apis/admissionregistration.k8s.io/v1/"
     rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}
-    spec = spec | {"matchConstraints": {"resourceRules": [rule]}}
+    spec = {"validations": [{"expression": f"{DOUBLED} != {DOUBLED}"}], "matchConstraints": {"resourceRules": [rule]}}
     tenant.set_up(group + "validatingadmissionpolicies", named(spec=spec))
-    reference = {"name": "absent", "parameterNotFoundAction": "Deny"}
-    binding = named(spec={"policyName": "x", "validationActions": ["Audit"], "paramRef": reference})
+    binding = named(spec={"policyName": "x", "validationActions": ["Audit"]})
     tenant.set_up(group + "validatingadmissionpolicybindings", binding)
     tenant.expect(201, "POST", CORE + "secrets", named())
     eventually(lambda: "/validation_failure" in (tenant.plane.folder / "audit.log").read_text())

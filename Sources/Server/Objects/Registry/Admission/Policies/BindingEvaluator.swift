@@ -13,7 +13,7 @@ struct BindingEvaluator {
         values = PolicyValues.Source(request)
     }
 
-    /// For a binding that never rejects, every failure is one of the denials.
+    /// A binding that only reports does not reject a request for exceeding its budget, which Kubernetes does not have.
     mutating func findings(of invocation: PolicyInvocation<ValidatingPolicy>) async throws(APIError)
         -> ValidatingPolicy.Findings
     {
@@ -21,27 +21,22 @@ struct BindingEvaluator {
             let denial = ValidatingPolicy.Denial(failure: AdmissionExpression.Failure(message: message, cause: cause))
             return ValidatingPolicy.Findings(denial, isIgnored: invocation.policy.ignoresFailures)
         }
-        if let problem = invocation.problem { return failure(problem, .evaluation) }
-        let neverRejects: Bool = invocation.binding.neverRejects
+        let onlyReports: Bool = invocation.binding.onlyReports
         let input: PolicyValues
         do throws(APIError) { input = try await values.values(for: invocation) } catch {
-            guard neverRejects else { throw error }
+            guard onlyReports, invocation.policy.ignoresFailures else { throw error }
             return failure(error.message, .evaluation)
         }
         let budget: Budget = budget(of: invocation.binding)
-        var found: ValidatingPolicy.Findings = budget.run {
+        let found: ValidatingPolicy.Findings = budget.run {
             invocation.policy.expressions.findings(
                 input, ignoresFailures: invocation.policy.ignoresFailures, isAudited: request.operation.audit != nil)
         }
         if let exceeded = budget.exceeded {
-            guard neverRejects, exceeded != .cancelled else { throw APIError(exceeded) }
+            guard onlyReports, exceeded != .cancelled else { throw APIError(exceeded) }
             // What has been converted so far may be incomplete.
             values = PolicyValues.Source(request)
             return failure("the policy \(exceeded)", .budget)
-        }
-        if neverRejects {
-            found.denials += found.refusals
-            found.refusals = []
         }
         return found
     }

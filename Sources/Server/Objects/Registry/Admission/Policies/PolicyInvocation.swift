@@ -9,8 +9,6 @@ struct PolicyInvocation<Expressions: PolicyExpressions>: Sendable {
     /// The resource's kind in the version that the policy expects.
     let type: MessageType
     let parameter: Message?
-    /// Why the policy cannot be evaluated, for a binding that only reports it.
-    var problem: String?
 
     /// Distinguishes the invocations for one request.
     var id: String {
@@ -41,13 +39,7 @@ extension AdmissionRequest {
             func fail(_ problem: PolicyProblem, _ binding: PolicyBinding?) {
                 if policy.ignoresFailures { return }
                 let message: String = "failed to configure \(binding == nil ? "policy" : "binding"): \(problem.message)"
-                let concerned: [PolicyBinding] = binding.map { [$0] } ?? bindings
-                guard concerned.allSatisfy(\.neverRejects) else {
-                    return failures.append(PolicyFailure(policy: policy.name, binding: binding?.name, message: message))
-                }
-                all += concerned.map {
-                    PolicyInvocation(policy: policy, binding: $0, type: type, parameter: nil, problem: message)
-                }
+                failures.append(PolicyFailure(policy: policy.name, binding: binding?.name, message: message))
             }
             var definition: ResourceDefinition?
             do throws(PolicyProblem) {

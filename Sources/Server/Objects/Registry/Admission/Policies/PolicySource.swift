@@ -61,7 +61,7 @@ struct PolicyBinding: Sendable {
     let actions: [String]
 
     /// Whether it belongs to a validating policy, and only audits or warns.
-    var neverRejects: Bool { !actions.isEmpty && !actions.contains("Deny") }
+    var onlyReports: Bool { !actions.isEmpty && !actions.contains("Deny") }
 
     fileprivate init(_ binding: some PolicyBindingObject) {
         let spec = binding.spec
