@@ -117,10 +117,10 @@ def test_a_job_leaves_its_room_free_between_tasks_while_others_wait(space):
     assert max(pauses) >= 1
 
 
-def test_a_rollback_to_no_number_is_removed(space):
+def test_a_rollback_to_no_revision_is_removed(space):
     key = "deprecated.deployment.rollback.to"
     space.workload("deployments", "web", replicas=0)
-    space.change("deployments/web", lambda it: it["metadata"].setdefault("annotations", {}).update({key: "x"}), APPS)
+    space.change("deployments/web", lambda it: it["metadata"].setdefault("annotations", {}).update({key: "9"}), APPS)
     eventually(lambda: space.events("DeploymentRollbackRevisionNotFound"))
     assert key not in space.get("deployments/web", APPS)["metadata"]["annotations"]
 

@@ -132,17 +132,11 @@ class Sequence:
             found = []
         else:
             found = differences(self.outcome(0, request, theirs), self.outcome(1, request, ours))
-        known = (self.is_stuck, is_pruned_to_null, self.is_pruned_to_default)
+        known = (is_pruned_to_null, self.is_pruned_to_default)
         if found and not any(is_known(request, theirs, ours) for is_known in known):
             pytest.fail("\n".join([*self.log, f"    Martlet: {brief(ours.body)}", *found]), pytrace=False)
         if found:
             self.name, self.revisions = self.name + "x", [None, None]
-
-    def is_stuck(self, request, theirs, ours):
-        """Whether Kubernetes rejects the stored object even unchanged (docs/reference/api-differences.md)."""
-        if (theirs.status, ours.status) != (422, 200):
-            return False
-        return send(self.twins.clusters[0], Request("PATCH", request.path.partition("?")[0], {}, MERGE)).status == 422
 
     def is_pruned_to_default(self, request, theirs, ours):
         """Whether the null of `is_pruned_to_null` has been dropped, or replaced by the emptied object's default."""
@@ -296,3 +290,48 @@ def test_an_applied_null_replaces_what_its_manager_has_applied(sequences, is_nul
             body["spec"] = others | {name: applied}
             theirs, ours = twins.send(Request("PATCH", f"{things}/{metadata['name']}?fieldManager=m", body, APPLY))
             assert (ours.status, ours.body.get("spec")) == (theirs.status, theirs.body.get("spec")), body
+
+
+def test_a_new_constraint_rejects_the_same_unchanged_objects(sequences):
+    number, free = {"type": "integer"}, {"x-kubernetes-preserve-unknown-fields": True}
+    keys = {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["k"]}
+
+    def schemas(broken):
+        closed = {"type": "object", "properties": {"k": number, "v": number}, **broken}
+        parts = {
+            "closed": closed,
+            "free": closed | free,
+            "atomic": {"type": "array", "items": closed | free},
+            "keyed": {"type": "array", "items": closed | {"required": ["k"]}, **(keys if broken else {})},
+        }
+        return {"parts": {"properties": parts}, "root": {"properties": parts, **broken}}
+
+    contents = [{"closed": {"k": 1}}, {"free": {"k": 1}}, {"free": {"other": 1}}, {"atomic": [{"other": 1}]}]
+    contents += [{"keyed": [{"k": 1}, {"k": 2}]}, {"keyed": [{"k": 1}, {"k": 1, "v": 1}]}, {}]
+    constraints = {"schema": {"minProperties": 9}, "rule": {"x-kubernetes-validations": [{"rule": "false"}]}}
+    twins, verdicts = sequences[0].twins, set()
+    for (sort, broken), place in itertools.product(constraints.items(), ["parts", "root"]):
+        group = f"{sort}-{place}.example.com"
+        things, names = f"/apis/{group}/v1/things", {"plural": "things", "kind": "Thing"}
+
+        def versions(schema):
+            root = {"openAPIV3Schema": {"type": "object", **schema}}
+            return {"versions": [{"name": "v1", "served": True, "storage": True, "schema": root}]}
+
+        def create(name, content, query="", group=group, things=things):
+            body = {"apiVersion": f"{group}/v1", "kind": "Thing", "metadata": {"name": name}, **content}
+            return [response.status for response in twins.send(Request("POST", things + query, body))]
+
+        spec = {"group": group, "scope": "Cluster", "names": names, **versions(schemas({})[place])}
+        twins.send(Request("POST", DEFINITIONS, {"metadata": {"name": f"things.{group}"}, "spec": spec}))
+        eventually(lambda: create("probe", contents[0], "?dryRun=All") == [201, 201])
+        for index, content in enumerate(contents):
+            assert create(f"n{index}", content) == [201, 201]
+        twins.send(Request("PATCH", f"{DEFINITIONS}/things.{group}", {"spec": versions(schemas(broken)[place])}, MERGE))
+        eventually(lambda: create("probe", contents[0], "?dryRun=All") == [422, 422])
+        for index, content in enumerate(contents):
+            label = Request("PATCH", f"{things}/n{index}", {"metadata": {"labels": {"a": ""}}}, MERGE)
+            theirs, ours = twins.send(label)
+            assert ours.status == theirs.status, (group, content)
+            verdicts.add(ours.status)
+    assert verdicts == {200, 422}

@@ -33,7 +33,11 @@ struct CustomExpressions {
         let derived = node.schema.derived { _ in SchemaDerivatives() }
         var check = CustomExpressions(rules: derived.rules, outcomes: skipsUnchanged ? derived.outcomes : nil)
         let unchanged = old.map { $0 == value } ?? false
-        check.check(value, old: old, node, Place(path: base, isResource: isResource, isUnchanged: unchanged))
+        // As in Kubernetes, a whole object always counts as changed.
+        let correlation: Correlation? = isResource ? nil : old.map { Correlation(value, old: $0, node) }
+        check.check(
+            value, old: old, node,
+            Place(path: base, isResource: isResource, isUnchanged: unchanged, correlation: correlation))
         guard check.skippedCost > 0, check.skippedCost > check.costLeft else { return check }
         // Only running all rules shows whether one exceeds the limit, and which.
         return Self.check(value, old: old, node, isResource: isResource, base: base)
@@ -50,11 +54,18 @@ struct CustomExpressions {
         let isResource: Bool
         /// Whether the update did not change the value, or the nearest ancestor that can be compared.
         let isUnchanged: Bool
+        /// Decides whether a failed rule is ratcheted: that of the value, or of the nearest ancestor that has one.
+        let correlation: Correlation?
 
         func field(_ name: String) -> String { path.isEmpty ? name : "\(path).\(name)" }
 
         func inside(_ path: String, _ value: Value, old: Value?, _ node: SchemaNode) -> Place {
-            Place(path: path, isResource: node.isEmbeddedResource, isUnchanged: isUnchanged || old == value)
+            // As in Kubernetes, an object's type and its metadata always count as changed.
+            let isCorrelated: Bool = !self.path.isEmpty || !["apiVersion", "kind", "metadata"].contains(path)
+            let own: Correlation? = isCorrelated ? old.map { Correlation(value, old: $0, node) } : nil
+            return Place(
+                path: path, isResource: node.isEmbeddedResource, isUnchanged: isUnchanged || old == value,
+                correlation: own ?? correlation)
         }
     }
 
@@ -154,7 +165,7 @@ struct CustomExpressions {
             }
             return spend(cost, place, node)
         }
-        let isRatcheted: Bool = place.isUnchanged && !rule.usesOldSelf
+        let isRatcheted: Bool = !rule.usesOldSelf && place.correlation?.isUnchanged == true
         if isRatcheted { ratchetedCount += 1 }
         guard costLeft >= 0, !isRatcheted || ratchetedCount <= InputLimits.issuesMax else { return }
         let message = message(of: rule, variables) ?? rule.message

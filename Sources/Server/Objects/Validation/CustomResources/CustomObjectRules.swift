@@ -21,6 +21,15 @@ struct CustomObject {
         members["metadata"] = .map(names)
         return .map(members)
     }
+
+    /// The old object for the schema. As in Kubernetes, the whole object, its type and its metadata always count as changed.
+    fileprivate var correlatedValue: Value {
+        var members = content
+        var names: ValueMap = value.asMap?["metadata"]?.asMap ?? ValueMap()
+        names["uid"] = .string(metadata.uid)
+        members["metadata"] = .map(names)
+        return .map(members)
+    }
 }
 
 extension CustomObject {
@@ -96,7 +105,7 @@ enum CustomObjectRules {
         errors.addSkippingUnchanged(since: old) { skips in
             var check = SchemaCheck(schema, base: isStatus ? "status" : nil, skipsUnchanged: skips)
             if !isStatus {
-                check.check(value, schema.root, old: oldValue)
+                check.check(value, schema.root, old: old?.correlatedValue)
             } else if let status = new.content["status"], let node = schema.root.property("status") {
                 // As in Kubernetes, null in place of no status is no change.
                 check.check(status, node, old: old.map { $0.content["status"] ?? .null })

@@ -57,14 +57,22 @@ struct FormerItems {
         guard case .list(let list)? = old, node.listType == .map else { return nil }
         keys = node.listMapKeys
         guard Budget.spend(steps: list.count * (5 + keys.count)) else { return nil }
-        for item in list { items[key(of: item)] = item }
+        // Of several items with one key, the first counts.
+        for item in list.reversed() { if let key = key(of: item) { items[key] = item } }
     }
 
-    func item(like item: Value) -> Value? { items[key(of: item)] }
+    func item(like item: Value) -> Value? { key(of: item).flatMap { items[$0] } }
 
-    private func key(of item: Value) -> [Value] {
-        guard case .map(let map) = item else { return [] }
-        return keys.map { map[$0] ?? .null }
+    /// Nil unless the item has a scalar for each key.
+    private func key(of item: Value) -> [Value]? {
+        guard case .map(let map) = item else { return nil }
+        let values: [Value] = keys.compactMap { name in
+            switch map[name] {
+            case nil, .null?, .list?, .map?: nil
+            case let scalar?: scalar
+            }
+        }
+        return values.count == keys.count ? values : nil
     }
 }
 

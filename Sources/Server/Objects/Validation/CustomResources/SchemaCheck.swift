@@ -6,8 +6,7 @@ internal import Wire
 
 /// Validates a value against a schema, with the messages of kube-openapi.
 ///
-/// In an update, errors in unchanged values are ignored. Objects from before a stricter schema can therefore be
-/// updated. Kubernetes calls this ratcheting.
+/// In an update, errors in unchanged values are ignored: see ``Correlation``.
 struct SchemaCheck {
     private let skipsUnchanged: Bool
     var report: SchemaReport
@@ -19,7 +18,7 @@ struct SchemaCheck {
 
     /// - Parameter old: The previous value at the same position; nil if there is none.
     mutating func check(_ value: Value, _ node: SchemaNode, old: Value? = nil) {
-        if skipsUnchanged, let old, old == value { return }
+        if skipsUnchanged, old == value, Correlation.isUnchanged(value, old, node) { return }
         guard !report.isFull, Budget.spend(steps: 4 + value.passSteps) else { return }
         let count = report.errors.count
         if value.isNull {
@@ -28,21 +27,7 @@ struct SchemaCheck {
         } else {
             checkAll(value, node, old)
         }
-        if let old, report.errors.count > count, Self.isSame(value, old, node) { report.removeErrors(after: count) }
-    }
-
-    /// Ignores the order of keyed lists.
-    private static func isSame(_ value: Value, _ old: Value?, _ node: SchemaNode?) -> Bool {
-        switch (value, old, node) {
-        case (.map(let map), .map(let former)?, let node?):
-            return map.count == former.count
-                && map.entries.allSatisfy { isSame($0.value, former[$0.key], node.field($0.key)) }
-        case (.list(let list), .list(let former)?, let node?) where list.count == former.count:
-            if list == former { return true }
-            guard let items = FormerItems(old, node) else { return false }
-            return list.allSatisfy { isSame($0, items.item(like: $0), node.items) }
-        default: return value == old
-        }
+        if report.errors.count > count, Correlation.isUnchanged(value, old, node) { report.removeErrors(after: count) }
     }
 
     /// Runs all checks in Kubernetes' order: type, alternatives, text, number, items, enumeration, fields.

@@ -44,6 +44,8 @@ enum DeploymentRules {
                         detail: WorkloadStatus.total),
                     .notAbove("readyReplicas", "availableReplicas", detail: "cannot be greater than readyReplicas")),
             ]
+            deployment.checkCreate = { new, errors in rollback(new, replacing: nil, &errors) }
+            deployment.checkUpdate = { new, old, _, errors in rollback(new, replacing: old, &errors) }
             deployment.immutableFields = ["spec.selector"]
             deployment.metadataKeptByStatus = ["labels"]
             deployment.checksStatus = true
@@ -54,6 +56,17 @@ enum DeploymentRules {
             deployment.warnsIf = WorkloadWarnings.mayApply
         }
     ]
+
+    /// Kubernetes converts this annotation to a number when it decodes a Deployment.
+    private static func rollback(
+        _ new: AppsV1.Deployment, replacing old: AppsV1.Deployment?, _ errors: inout ErrorCollector
+    ) {
+        let key: String = "deprecated.deployment.rollback.to"
+        guard let text = new.metadata.annotation(key), !text.isEmpty, Int64(text) == nil,
+            text != old?.metadata.annotation(key)
+        else { return }
+        errors.invalid("metadata.annotations[\(key)]", text, "must be the number of a revision")
+    }
 
     @Sendable private static func progress(
         _ spec: AppsV1.DeploymentSpec, _ errors: inout ErrorCollector

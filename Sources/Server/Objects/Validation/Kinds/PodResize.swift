@@ -92,7 +92,8 @@ enum PodResize {
                 errors.forbidden("\(path).resources.limits", "resource limits cannot be removed")
             }
             let isInit = name == "initContainers"
-            if others(now) != others(before) || new.resizePolicy != old.resizePolicy {
+            // Kubernetes loses a container's claims in this comparison, so it resizes no pod that has any.
+            if others(now) != others(before) || !before.claims.isEmpty || new.resizePolicy != old.resizePolicy {
                 errors.forbidden(
                     isInit ? path : nil,
                     isInit
