@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import re
 import subprocess
 
 import pytest
@@ -59,7 +60,9 @@ def run(*words, stdin=b"", status=0):
 
 
 def decoded(content):
-    text, objects = run("martlet-wire", "decode", "--json", stdin=content).strip(), []
+    text, objects = run("martlet-wire", "decode", "--json", stdin=content), []
+    assert ("is not UTF-8" in text) == (NOT_UTF8 in content)
+    text = re.sub(r"(?m)^.*warning: \S+ is not UTF-8.*$", "", text).strip()
     while text:
         one, end = json.JSONDecoder().raw_decode(text)
         objects += one["items"] if one["kind"] == "List" else [one]
@@ -176,13 +179,38 @@ def test_a_server_reads_the_same_on_etcd_and_after_an_import(cluster, tmp_path):
         for path in ODD:
             assert content(server.get(f"{DEFAULT}/{path}")) == content(cluster.get(f"{DEFAULT}/{path}"))
         assert len(server.get("/api/v1/pods")["items"]) == LARGE_PODS + 1
+    odd, patch = f"{DEFAULT}/configmaps/odd", ("-X", "PATCH", "-H", "Content-Type: application/merge-patch+json", "-d")
+    assert imported.curl(odd, *patch, '{"metadata": {"finalizers": ["example.com/a"]}}')[0] == 200
+    assert imported.curl(odd, "-X", "DELETE")[0] == 200
+    assert imported.curl(odd, *patch, '{"metadata": {"finalizers": null}}')[0] == 200
+    assert imported.curl(odd)[0] == 404
 
 
-def test_a_server_accepts_text_that_is_not_utf8(cluster, plane, tmp_path):
-    for resource in "configmaps", "events":
+def test_a_migration_check_names_text_that_is_not_utf8(cluster):
+    identity = [flag for flag in cluster.server_flags() if flag.startswith(("--etcd-c", "--etcd-k"))]
+    keys = f"--encryption-provider-config={cluster.folder}/keys.json"
+    report = run("martlet", "migrate", "check", "--etcd", cluster.etcd.urls, *identity, keys, status=1)
+    assert re.findall(r"(\S+) +has text that is not UTF-8", report) == [
+        "/registry/configmaps/default/odd",
+        "/registry/pods/default/odd",
+    ]
+
+
+def test_a_server_stores_text_that_is_not_utf8_only_in_an_event(cluster, plane, tmp_path):
+    for resource, status in ("configmaps", 400), ("events", 201):
         (tmp_path / "body").write_bytes(odd_objects()[resource])
         flags = ("-H", f"Content-Type: {PROTOBUF}", "--data-binary", f"@{tmp_path}/body")
-        assert plane.curl(f"{DEFAULT}/{resource}", *flags)[0] == 201
-        ours, theirs = plane.get(f"{DEFAULT}/{resource}/odd"), cluster.get(f"{DEFAULT}/{resource}/odd")
-        assert ours["metadata"]["annotations"] == theirs["metadata"]["annotations"]
-        assert {**ours, "metadata": None} == {**theirs, "metadata": None}
+        assert plane.curl(f"{DEFAULT}/{resource}", *flags)[0] == status
+    ours, theirs = plane.get(f"{DEFAULT}/events/odd"), cluster.get(f"{DEFAULT}/events/odd")
+    assert ours["metadata"]["annotations"] == theirs["metadata"]["annotations"]
+    assert {**ours, "metadata": None} == {**theirs, "metadata": None}
+
+
+@pytest.mark.parametrize("command", ["submit", "apply"])
+@pytest.mark.parametrize("path", ["configmaps/odd", "configmaps?fieldSelector=metadata.name=odd"])
+def test_the_tools_write_no_text_that_is_not_utf8(cluster, plane, tmp_path, command, path):
+    (tmp_path / "odd.pb").write_bytes(protobuf(cluster, f"{DEFAULT}/{path}"))
+    words = [BIN / "martlet-wire", command, "-f", tmp_path / "odd.pb", "--kubeconfig", plane.kubeconfig]
+    done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    assert done.returncode != 0 and "not UTF-8" in done.stdout + done.stderr, done.stderr
+    assert plane.curl(f"{DEFAULT}/configmaps/odd")[0] == 404

@@ -2,7 +2,9 @@
 
 If both accept a request, the status, the media type, the warnings and the object are compared."""
 
+import contextlib
 import copy
+import json
 import pathlib
 import random
 import re
@@ -10,10 +12,12 @@ import re
 import pytest
 import yaml
 
+from members import ask, connect
 from seeds import seeds
 from tenants import definition
 from twins import APPLY, JSON, MERGE, PROTOBUF, Request, Twins, differences, send
 from upstream import needs_kubernetes
+from waiting import eventually
 
 pytestmark = [needs_kubernetes, pytest.mark.debug]
 
@@ -50,7 +54,6 @@ KNOWN = {
     r"as=(Partial|Table).*deprecated\.daemonset\.template": "oddity: only whole DaemonSets have this annotation",
     r"service\.name='1' -> 422 in Kubernetes": "version skew: v1.36 allows Service names that start with a digit",
     r"managed \[.*managedFields\.unknown/Update": "oddity: a manager named unknown takes over a custom object",
-    r"^head -> 405 in Kubernetes": "improvement: HEAD works like GET",
 }
 
 
@@ -254,6 +257,21 @@ FIXED = {
         "GET", f"{PODS}/stored", accept=f"{JSON};as=PartialObjectMetadataList;{META}"
     ),
     "head": Request("HEAD", f"{PODS}/stored"),
+    "head of a custom object": Request("HEAD", f"{TREES}/stored"),
+    **{
+        f"{accept} for {path}": Request("GET", f"{path}/stored", accept=accept)
+        for accept in ("application/*", "*", "application/*,*/*")
+        for path in (PODS, TREES)
+    },
+    **{
+        f"apply of {text}": Request(
+            "PATCH",
+            f"{PODS}/stored?dryRun=All&fieldManager=m",
+            b'{"apiVersion": "v1", "kind": "Pod", "metadata": {"annotations": {"a": %b}}}' % text.encode(),
+            APPLY,
+        )
+        for text in (r'"a\/b"', r'"a\\/b"', "a?b")
+    },
     "watch of metadata": Request("GET", WATCH, accept=f"{JSON};as=PartialObjectMetadata;{META}beta1"),
     "watch of tables": Request("GET", WATCH, accept=f"{JSON};as=Table;{META}beta1"),
     "repeated owner": Request(
@@ -377,3 +395,21 @@ def test_a_definition_with_an_invalid_ca_bundle_is_not_established(twins):
     twins.must("POST", DEFINITIONS, document)
     for cluster in twins.clusters:
         cluster.until(lambda: "InvalidCABundle" in str(cluster.get(f"{DEFINITIONS}/trees.example.net")))  # noqa: B023
+
+
+@pytest.mark.parametrize("path", [PODS, TREES], ids=["pod", "custom"])
+def test_the_size_limit_is_that_of_etcd(twins, plane, path):
+    """`plane` has a store of its own."""
+    if path == TREES:
+        assert plane.curl(DEFINITIONS, "--json", json.dumps(complete(DEFINITIONS, twins)))[0] == 201
+    eventually(lambda: plane.curl("/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
+    eventually(lambda: plane.curl(path)[0] == 200)
+    for room, is_stored in (3000, True), (100, False):
+        owner = {**OWNER, "name": "x" * ((1536 << 10) - room)}
+        body = complete(path, twins) | {"metadata": {"name": f"room-{room}", "ownerReferences": [owner]}}
+        with contextlib.closing(connect(plane)) as connection:
+            ours = ask(connection, "POST", path, body)[0]
+            ask(connection, "DELETE", f"{path}/room-{room}")
+        theirs = send(twins.clusters[0], Request("POST", path, body)).status
+        send(twins.clusters[0], Request("DELETE", f"{path}/room-{room}"))
+        assert (theirs, ours) == ((201, 201) if is_stored else (500, 413))

@@ -87,7 +87,7 @@ def test_yaml_is_read_as_kubectl_reads_it(notes, tmp_path, seed):
 
 
 @pytest.mark.parametrize("spelling, value", [(r'"^\/api"', "^/api"), ("[/health?ready]", ["/health?ready"])])
-def test_what_only_kubectl_rejects_is_still_converted(notes, tmp_path, spelling, value):
+def test_what_only_kubernetes_rejects_is_converted_by_the_tools(notes, tmp_path, spelling, value):
     file = tmp_path / "note.yaml"
     file.write_text(f"{HEADER}metadata: {{name: a}}\nspec: {spelling}\n")
     assert run(BIN / "martlet-wire", "encode", "-f", file, "-o", tmp_path / "note.pb").returncode == 0
@@ -95,5 +95,5 @@ def test_what_only_kubectl_rejects_is_still_converted(notes, tmp_path, spelling,
     status, body = notes.curl(
         f"{NOTES}?dryRun=All", "-H", "Content-Type: application/yaml", "--data-binary", f"@{file}"
     )
-    assert (status, json.loads(body)["spec"]) == (201, value)
+    assert status == 400 and "Kubernetes rejects" in body
     assert "note.yaml:4: " in run(BIN / "martlet-wire", "validate", file).stdout

@@ -41,11 +41,23 @@ package struct Manifest: Sendable {
     package var isEncrypted: Bool = false
     /// False for protobuf that does not record which fields its source has set.
     package var hasWrittenFields: Bool = true
+    /// As ``DecodedObject/replacedField``.
+    package var replacedField: String?
 
     package var isProtobuf: Bool { bytes.starts(with: Frames.magic) }
 
     /// Returns the object as JSON.
+    ///
+    /// - Throws: Also for a string that is not UTF-8, whose bytes would be lost.
     package func json() throws(DecodeError) -> [UInt8] {
+        guard let replacedField else { return try shownJSON() }
+        throw .malformed(
+            "\(replacedField) has text that is not UTF-8: decode the object, and correct that field",
+            apiVersion: identity.apiVersion, kind: identity.kind)
+    }
+
+    /// Returns the object as Kubernetes shows it in JSON, with U+FFFD for each byte that is not UTF-8.
+    package func shownJSON() throws(DecodeError) -> [UInt8] {
         try isProtobuf ? WrittenFields.json(of: bytes) : bytes
     }
 

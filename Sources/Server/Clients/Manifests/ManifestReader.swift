@@ -124,16 +124,17 @@ package struct ManifestReader {
     }
 
     private mutating func add(enveloped bytes: [UInt8], _ origin: Manifest.Origin) {
-        do {
-            if bytes.count > InputLimits.objectBytesMax, let list = try EncodedList(bytes) {
-                var origin: Manifest.Origin = origin
-                for (index, item) in list.items.enumerated() {
-                    origin.item = index + 1
-                    add(enveloped: list.enveloped(item, of: bytes), origin)
-                }
-                return
+        func addItems(of list: EncodedList) {
+            var origin: Manifest.Origin = origin
+            for (index, item) in list.items.enumerated() {
+                origin.item = index + 1
+                add(enveloped: list.enveloped(item, of: bytes), origin)
             }
+        }
+        do {
+            if bytes.count > InputLimits.objectBytesMax, let list = try EncodedList(bytes) { return addItems(of: list) }
             let manifest: Manifest = try Self.manifest(enveloped: bytes, origin)
+            if manifest.replacedField != nil, let list = try EncodedList(bytes) { return addItems(of: list) }
             guard manifest.isProtobuf, isExpanded(manifest.identity) else { return entries.append(.success(manifest)) }
             add(json: try manifest.json(), origin, hasWrittenFields: manifest.hasWrittenFields)
         } catch { fail(origin, .syntax(nil), (error as? DecodeError)?.explanation ?? "\(error)") }
@@ -162,13 +163,15 @@ package struct ManifestReader {
             if case .map(let object) = try Value(json: json) { identity = ObjectIdentity(object) }
             return Manifest(origin: origin, identity: identity, bytes: json)
         }
+        var manifest = Manifest(origin: origin, identity: identity, bytes: bytes)
         // A newer server may have a kind that this program lacks.
         if Schema.kind(envelope.apiVersion, envelope.kind) != nil {
-            let decoded = ObjectIdentity(try ObjectCodec.decode(bytes, .protobuf).object)
-            identity.namespace = decoded.namespace
-            identity.name = decoded.name
+            let decoded: DecodedObject = try ObjectCodec.decode(bytes, .protobuf)
+            let names = ObjectIdentity(decoded.object)
+            manifest.identity.namespace = names.namespace
+            manifest.identity.name = names.name
+            manifest.replacedField = decoded.replacedField
         }
-        var manifest = Manifest(origin: origin, identity: identity, bytes: bytes)
         manifest.hasWrittenFields = try WrittenFields.recorded(in: bytes) != nil
         return manifest
     }

@@ -71,12 +71,14 @@ struct AppliedBody: Sendable {
     private static func read(
         _ bytes: [UInt8], _ operation: Operation
     ) throws(APIError) -> (json: [UInt8], written: ValueMap) {
-        // Most clients send JSON, which is valid YAML.
-        if let map = plainJSON(bytes) { return (bytes, map) }
+        // Most clients send JSON. Kubernetes reads it as YAML, where it rejects an escaped slash.
+        if operation.channel != .rest || !bytes.contains(text: "\\/"), let map = plainJSON(bytes) {
+            return (bytes, map)
+        }
         let document: YAMLAsJSON
         let value: Value
         do {
-            document = try bytes.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.first(of: span) }
+            document = try bytes.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.body(span) }
             value = try Value(json: document.json)
         } catch {
             throw .badRequest("error decoding YAML: error converting YAML to JSON: \(error)")

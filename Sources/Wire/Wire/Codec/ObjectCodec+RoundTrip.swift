@@ -11,7 +11,7 @@ extension ObjectCodec {
         let isCanonical: Bool = bytes.withCursor { CanonicalForm.has($0, type) }
         let object: Message = try bytes.withRawSpan { (span) throws(ProtobufError) in
             if isCanonical { return Message(bytes, EncodedPart(type.index, 0..<bytes.count)) }
-            return try ProtobufDecoder.decode(span, 0..<bytes.count, as: type, depthMax: InputLimits.depthMax)
+            return try ProtobufDecoder.decode(span, 0..<bytes.count, as: type, depthMax: InputLimits.depthMax).message
         }
         var sentBytes: Int = bytes.count
         // The schemas of other kinds limit their depth, and their clients can use protobuf.

@@ -9,6 +9,9 @@ public struct DecodedObject: Sendable {
     /// Whether a JSON or YAML body has its own kind and apiVersion.
     public var names: (kind: Bool, apiVersion: Bool) = (true, true)
     public var details: SentDetails = SentDetails()
+    /// The first field of a protobuf body with a string that is not UTF-8, such as `spec.containers.args`. The object has
+    /// U+FFFD for each invalid byte.
+    public var replacedField: String?
 }
 
 /// Why a body is not an object.
@@ -110,6 +113,18 @@ extension ObjectCodec {
         -> Message
     {
         try ProtobufDecoder.decode(bytes, as: type)
+    }
+
+    /// Like ``message(_:as:)`` for a built-in kind, and returns ``DecodedObject/replacedField`` too.
+    public static func sentMessage(_ bytes: [UInt8], as type: MessageType) throws(ProtobufError)
+        -> (message: Message, replacedField: String?)
+    {
+        if bytes.count <= InputLimits.storedBytesMax, bytes.withCursor({ CanonicalForm.has($0, type) }) {
+            return (Message(bytes, EncodedPart(type.index, 0..<bytes.count)), nil)
+        }
+        return try bytes.withRawSpan { (span) throws(ProtobufError) in
+            try ProtobufDecoder.decode(span, 0..<bytes.count, as: type)
+        }
     }
 
     /// Throws what ``message(_:as:)`` would, but makes no message of valid bytes.
@@ -248,7 +263,7 @@ extension ObjectCodec {
     {
         let document: YAMLAsJSON
         do {
-            document = try YAMLAsJSON.first(of: body)
+            document = try YAMLAsJSON.body(body)
         } catch {
             throw .unrecognized(error.description)
         }
@@ -278,8 +293,9 @@ extension ObjectCodec {
         }
         let (type, apiVersion, kind) = try expected.resolve(envelope.apiVersion, envelope.kind)
         do {
-            let object = try ProtobufDecoder.decode(body, envelope.raw, as: type, depthMax: InputLimits.depthMax)
-            return DecodedObject(object: object, apiVersion: apiVersion, kind: kind, issues: [])
+            let read = try ProtobufDecoder.decode(body, envelope.raw, as: type, depthMax: InputLimits.depthMax)
+            return DecodedObject(
+                object: read.message, apiVersion: apiVersion, kind: kind, issues: [], replacedField: read.replacedField)
         } catch {
             throw .malformed(error.description, apiVersion: apiVersion, kind: kind)
         }

@@ -9,6 +9,8 @@ struct ProtobufDecoder {
     /// All bytes, if messages in ``CanonicalForm`` may keep them.
     private let kept: [UInt8]?
     private var depthMax: Int = InputLimits.storedDepthMax
+    /// The path of the first string that is not UTF-8.
+    private var replaced: [String]?
 
     private init(omitting omitted: MessageType? = nil, keeping kept: [UInt8]? = nil) {
         (self.omitted, self.kept) = (omitted, kept)
@@ -17,14 +19,16 @@ struct ProtobufDecoder {
     static func decode(_ bytes: RawSpan, as type: MessageType, omitting omitted: MessageType? = nil)
         throws(ProtobufError) -> Message
     {
-        try decode(bytes, 0..<bytes.byteCount, as: type, omitting: omitted)
+        try decode(bytes, 0..<bytes.byteCount, as: type, omitting: omitted).message
     }
 
     /// Reads the message in a part of `bytes`. Offsets in errors count from the beginning of `bytes`.
+    ///
+    /// - Returns: Also ``DecodedObject/replacedField``.
     static func decode(
         _ bytes: RawSpan, _ part: Range<Int>, as type: MessageType, omitting omitted: MessageType? = nil,
         depthMax: Int = InputLimits.storedDepthMax
-    ) throws(ProtobufError) -> Message {
+    ) throws(ProtobufError) -> (message: Message, replacedField: String?) {
         guard part.count <= InputLimits.storedBytesMax else {
             throw ProtobufError(.tooBig, at: InputLimits.storedBytesMax)
         }
@@ -33,7 +37,7 @@ struct ProtobufDecoder {
             var decoder = ProtobufDecoder(omitting: omitted)
             decoder.depthMax = depthMax
             try decoder.decode(cursor.subrange(part), into: &message, depth: 0)
-            return message.message
+            return (message.message, decoder.replaced?.joined(separator: "."))
         }
     }
 
@@ -65,11 +69,13 @@ struct ProtobufDecoder {
                 try cursor.skip(tag)
                 continue
             }
+            let wasIntact: Bool = replaced == nil
             do {
                 try decode(field, tag, &cursor, into: &message, depth: depth)
             } catch {
                 throw error.within(field)
             }
+            if wasIntact { replaced?.insert(field.name, at: 0) }
         }
     }
 
@@ -171,7 +177,7 @@ struct ProtobufDecoder {
         while !cursor.isAtEnd {
             let tag = try cursor.tag()
             switch tag.number {
-            case 1: key = try cursor.text(tag)
+            case 1: key = try text(tag, &cursor)
             case 2: value = try element(field, tag, &cursor, depth: depth)
             default: try cursor.skip(tag)
             }
@@ -205,7 +211,7 @@ extension ProtobufDecoder {
             }
             return try number(field, &cursor)
         case .double: return .double(Double(bitPattern: try cursor.fixed64(tag)))
-        case .string: return .string(try cursor.text(tag))
+        case .string: return .string(try text(tag, &cursor))
         case .bytes: return .bytes(cursor.array(try cursor.delimited(tag)))
         case .message:
             guard let type = field.type else { preconditionFailure("a message has a type") }
@@ -217,8 +223,37 @@ extension ProtobufDecoder {
             try decode(cursor.subrange(range), into: &message, depth: depth + 1)
             return .message(message.message)
         case .content: return try content(cursor.subrange(try cursor.delimited(tag)))
-        case .quantity, .time, .microTime, .duration, .intOrString, .raw, .items:
+        case .intOrString, .items:
+            let part: ByteCursor = cursor.subrange(try cursor.delimited(tag))
+            try checkTexts(in: part)
+            return try Self.special(field.kind, part)
+        case .quantity, .time, .microTime, .duration, .raw:
             return try Self.special(field.kind, cursor.subrange(try cursor.delimited(tag)), depthMax: depthMax)
+        }
+    }
+
+    private mutating func text(_ tag: Tag, _ cursor: inout ByteCursor) throws(ProtobufError) -> String {
+        let range: Range<Int> = try cursor.delimited(tag)
+        return checkText(range, of: cursor) ? cursor.repairedString(range) : cursor.string(range)
+    }
+
+    /// Returns whether a string is UTF-8, and notes if it is not.
+    private mutating func checkText(_ range: Range<Int>, of bytes: ByteCursor) -> Bool {
+        if bytes.isUTF8(range) { return true }
+        replaced = replaced ?? []
+        return false
+    }
+
+    /// Checks a message that has only strings and numbers.
+    private mutating func checkTexts(in bytes: ByteCursor) throws(ProtobufError) {
+        var cursor = bytes
+        while !cursor.isAtEnd {
+            let tag = try cursor.tag()
+            guard tag.wireType == WireType.lengthDelimited else {
+                try cursor.skip(tag)
+                continue
+            }
+            _ = checkText(try cursor.delimited(), of: bytes)
         }
     }
 

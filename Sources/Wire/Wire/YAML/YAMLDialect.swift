@@ -1,4 +1,4 @@
-/// Where Kubernetes' YAML parser differs from libyaml. Martlet reads what either of them reads.
+/// Where Kubernetes' YAML parser differs from libyaml. The tools read what either of them reads.
 ///
 /// | spelling | Kubernetes | libyaml |
 /// |---|---|---|
@@ -66,7 +66,7 @@ enum YAMLDialect {
             var events = YAMLEvents(span, linesBefore: linesBefore, endsLine: true)
             do throws(YAMLError) { try events.skipDocument() } catch {
                 return YAMLError(
-                    "kubectl rejects the escape \\/ between double quotes: leave out the backslash, or double it",
+                    "Kubernetes rejects the escape \\/ between double quotes: leave out the backslash, or double it",
                     line: error.sourceLine)
             }
             return nil
@@ -75,7 +75,7 @@ enum YAMLDialect {
 
     static func questionMark(line: Int) -> YAMLError {
         YAMLError(
-            "kubectl rejects a ? in an unquoted value between brackets or braces: put the value between quotes",
+            "Kubernetes rejects a ? in an unquoted value between brackets or braces: put the value between quotes",
             line: line)
     }
 

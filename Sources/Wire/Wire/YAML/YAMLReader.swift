@@ -13,13 +13,23 @@ public struct YAMLAsJSON: Sendable {
     /// Reads the first document; an empty file is `null`.
     ///
     /// - Throws: ``YAMLError`` in kube-apiserver's words.
-    public static func first(of bytes: RawSpan) throws(YAMLError) -> YAMLAsJSON {
+    public static func first(of bytes: RawSpan) throws(YAMLError) -> YAMLAsJSON { try read(bytes).document }
+
+    /// Like ``first(of:)``, but rejects the spellings that only Kubernetes' parser rejects.
+    public static func body(_ bytes: RawSpan) throws(YAMLError) -> YAMLAsJSON {
+        let (document, questionMark) = try read(bytes)
+        let text: [UInt8] = bytes.withCursor { $0.array(0..<$0.end) }
+        if let problem = questionMark ?? YAMLDialect.escapedSlash(in: text[...], linesBefore: 0) { throw problem }
+        return document
+    }
+
+    private static func read(_ bytes: RawSpan) throws(YAMLError) -> (document: YAMLAsJSON, questionMark: YAMLError?) {
         try check(bytes)
         var composer = YAMLComposer(bytes)
         guard let document = try composer.document() else {
-            return YAMLAsJSON(json: Array("null".utf8), line: 1, repeated: [])
+            return (YAMLAsJSON(json: Array("null".utf8), line: 1, repeated: []), nil)
         }
-        return try YAMLAsJSON(document)
+        return (try YAMLAsJSON(document), composer.questionMark)
     }
 
     /// Reads only the apiVersion, the kind, the name and the namespace of the first document.

@@ -43,8 +43,10 @@ struct ApplyInput: ParsableArguments {
         }
         files.reportSkipped()
         return try list.asJSON(from: paths + [kustomize].compactMap { $0 }) { (manifest) throws(DecodeError) in
-            // kubectl sends only the last value of a repeated key.
-            if !manifest.duplicates.isEmpty, let object = manifest.content { return Value.map(object).json }
+            // kubectl sends only the last value of a repeated key, and no escaped slash, which servers reject.
+            if !manifest.duplicates.isEmpty || manifest.bytes.contains(text: "\\/"), let object = manifest.content {
+                return Value.map(object).json
+            }
             var source = manifest
             try source.restoreDroppedFields()
             return try source.json()

@@ -56,6 +56,9 @@ struct Decode: ParsableCommand {
                 LogOutput.writeLine("\(place): warning: the source has an \(issue.text), which is left out")
             }
         }
-        do { return try manifest.json() } catch { throw CommandError(.data, "\(place): \(error.explanation)") }
+        if let field = manifest.replacedField {
+            LogOutput.writeLine("\(place): warning: \(field) is not UTF-8, and has U+FFFD for each invalid byte")
+        }
+        do { return try manifest.shownJSON() } catch { throw CommandError(.data, "\(place): \(error.explanation)") }
     }
 }

@@ -72,6 +72,7 @@ extension APIServer {
         guard route.handler != .connection else {
             return .other { [self] (context) async throws(APIError) in try await connect(route, request, context) }
         }
+        guard request.method != "HEAD" || route.type.isCustom else { throw .methodNotAllowed }
         let form = try ResponseFormat(request, for: route)  // 406
         if route.verb.isChange { context.place?.unread = nil }
         let operation = try await Operation(route, context, request) { [context] () async throws(APIError) in

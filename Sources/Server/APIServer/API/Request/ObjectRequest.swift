@@ -183,7 +183,7 @@ extension APIServer {
 
     private static func json(ofPatch patch: [UInt8]) throws(APIError) -> [UInt8] {
         do throws(YAMLError) {
-            return try patch.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.first(of: span) }.json
+            return try patch.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.body(span) }.json
         } catch { throw .badRequest("the patch is not valid YAML: \(error)") }
     }
 
@@ -216,9 +216,12 @@ extension Operation {
         guard bytes.count <= InputLimits.objectBytesMax else {
             throw .requestEntityTooLarge(bytesMax: InputLimits.objectBytesMax)
         }
-        do throws(ProtobufError) { body = .tree(try ObjectCodec.message(bytes, as: bodyType)) } catch {
+        let sent: (message: Message, replacedField: String?)
+        do throws(ProtobufError) { sent = try ObjectCodec.sentMessage(bytes, as: bodyType) } catch {
             throw .badRequest("the object provided cannot be handled as a \(bodyType.kind): \(error)")
         }
+        try checkText(of: sent.message, replacedIn: sent.replacedField)
+        body = .tree(sent.message)
     }
 
     private static let envelopeStart = Array("k8s\0".utf8)

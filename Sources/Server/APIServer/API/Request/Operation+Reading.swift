@@ -107,10 +107,11 @@ extension ResponseFormat {
     /// - Throws: 406 if the client accepts no supported format. Custom kinds have protobuf only for their metadata.
     init(_ request: APIRequest, for route: Router.Route) throws(APIError) {
         let accept = request.header("accept")
-        guard
+        let header: AcceptHeader = .read(accept)
+        guard header.namesServedType || route.type.isCustom,
             let form = ResponseFormat(
-                accept: accept, shapes: route.shapes, hasProtobuf: !route.type.isCustom, hasYAML: route.verb != .watch)
-        else { throw ResponseFormat.names(servedType: accept) ? .notAcceptable() : Self.notAcceptable }
+                header, shapes: route.shapes, hasProtobuf: !route.type.isCustom, hasYAML: route.verb != .watch)
+        else { throw header.namesServedType ? .notAcceptable() : Self.notAcceptable }
         self = form
         if shape == .metadata { try checkMetadata(for: route.verb) }
     }

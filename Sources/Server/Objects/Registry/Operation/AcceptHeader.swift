@@ -7,10 +7,13 @@ package struct AcceptHeader: Sendable {
     let forms: [ResponseFormat]
     /// Whether a clause requests indented JSON.
     package let wantsIndentation: Bool
+    /// Whether a clause has a supported media type or `*/*`, in any representation. The built-in kinds need one.
+    package let namesServedType: Bool
 
     private init(_ text: String) {
         forms = ResponseFormat.clauses(text).compactMap(ResponseFormat.parse)
         wantsIndentation = text.contains("pretty=1")
+        namesServedType = ResponseFormat.names(servedType: text)
     }
 
     /// A cache of parsed headers. Each request has one, and clients send few different ones.

@@ -67,7 +67,9 @@ package enum Decoding {
                 because:
                     "strict decoding error: \(decoded.issues.map(\.text).joined(separator: ", "))")
         }
-        return Proposal(decoded.object, sent: decoded.details)
+        var proposal = Proposal(decoded.object, sent: decoded.details)
+        proposal.replacedField = decoded.replacedField
+        return proposal
     }
 
     /// Removes fields that the schema of a custom kind does not have.

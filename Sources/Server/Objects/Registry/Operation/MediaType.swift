@@ -37,7 +37,11 @@ public struct ResponseFormat: Sendable, Hashable {
     ///   - hasProtobuf: Whether whole objects are available in protobuf.
     ///   - hasYAML: Whether YAML is available. It is not for a watch.
     public init?(accept: String, shapes: [Shape] = [.object], hasProtobuf: Bool = true, hasYAML: Bool = true) {
-        let form = AcceptHeader.read(accept).forms.first { form in
+        self.init(.read(accept), shapes: shapes, hasProtobuf: hasProtobuf, hasYAML: hasYAML)
+    }
+
+    package init?(_ accept: AcceptHeader, shapes: [Shape], hasProtobuf: Bool, hasYAML: Bool) {
+        let form = accept.forms.first { form in
             guard hasYAML || form.encoding != .yaml else { return false }
             return form.shape == .object ? hasProtobuf || form.encoding != .protobuf : shapes.contains(form.shape)
         }
@@ -64,10 +68,11 @@ public struct ResponseFormat: Sendable, Hashable {
         return clauses.sorted { $0.rank < $1.rank }.map(\.clause)
     }
 
-    /// Whether an Accept header contains a supported encoding, in any representation.
-    package static func names(servedType accept: String) -> Bool {
-        accept.split(separator: ",").contains { clause in
-            encoding(clause.split(separator: ";").first.map(trimmed)) != nil
+    /// As ``AcceptHeader/namesServedType``.
+    static func names(servedType accept: String) -> Bool {
+        clauses(accept).contains { clause in
+            let mediaType: Substring? = clause.split(separator: ";").first.map(trimmed)
+            return encoding(mediaType) != nil && mediaType != "application/*" && mediaType != "*"
         }
     }
 
