@@ -10,7 +10,7 @@ struct TLSFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Comma-separated cipher suites for TLS 1.2, such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256."
-                + " Default: OpenSSL's defaults."))
+                + " Default: as in Kubernetes, the ECDHE suites with AES-GCM, ChaCha20 or AES-CBC and SHA-1."))
     var tlsCipherSuites: [String] = []
 
     func policy() throws(SettingError) -> TLSPolicy {

@@ -25,6 +25,9 @@ import PKI
         unsafe martlet_ssl_ctx_options(raw)
         unsafe martlet_ssl_ctx_no_cache(raw)
         unsafe martlet_ssl_ctx_groups(raw, "X25519:P-256:P-384:P-521")
+        guard unsafe SSL_CTX_set_cipher_list(raw, TLSPolicy.standardSuites) == 1 else {
+            throw .unusableIdentity("cipher suites: \(popOpenSSLError())")
+        }
     }
 
     deinit { unsafe SSL_CTX_free(raw) }

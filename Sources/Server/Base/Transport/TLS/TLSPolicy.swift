@@ -1,11 +1,17 @@
 internal import COpenSSL
 
-/// The versions of TLS and the cipher suites that a server agrees to. By default these are TLS 1.2 with OpenSSL's
+/// The versions of TLS and the cipher suites that a server agrees to. By default these are TLS 1.2 with Go's
 /// suites, and TLS 1.3.
 public struct TLSPolicy: Sendable, Equatable {
     public var requiresTLS13 = false
-    /// For TLS 1.2, by OpenSSL's names; nil for its default.
+    /// For TLS 1.2, by OpenSSL's names; nil for ``standardSuites``.
     private var cipherSuites: [String]?
+
+    /// Go's defaults for TLS 1.2, which all have forward secrecy. Clients offer them too.
+    static let standardSuites: String = [
+        "AES128-GCM-SHA256", "AES256-GCM-SHA384", "CHACHA20-POLY1305", "AES128-SHA", "AES256-SHA",
+    ]
+    .map { "ECDHE-ECDSA-\($0):ECDHE-RSA-\($0)" }.joined(separator: ":")
 
     public init() {}
 
