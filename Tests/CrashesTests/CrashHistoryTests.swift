@@ -46,6 +46,12 @@ struct CrashHistoryTests {
         #expect(history([pod, pod], ageSeconds: CrashHistory.keptSeconds).skippedScope(of: pod) == nil)
     }
 
+    @Test("drops the out-of-memory kills that earlier versions have recorded")
+    func kills() {
+        let line: String = "7\tscheduler\tPod\ta\tweb\t\tmemory\n"
+        #expect(CrashHistory(line + line, nowSeconds: 7) == CrashHistory())
+    }
+
     @Test("reads the lines around a damaged one")
     func damaged() {
         let line = CrashHistory.Crash(seconds: .max, Self.pod("web")).line

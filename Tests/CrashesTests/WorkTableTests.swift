@@ -52,27 +52,4 @@ struct WorkTableTests {
             #expect(work.map { $0.description.allSatisfy(\.isASCII) } == [true])
         }
     }
-
-    @Test("is suspected only after an out-of-memory kill, unless a request or a strategy is a likelier cause")
-    func suspects() {
-        var inStrategy = pod("scored")
-        inStrategy.strategy = "mine"
-        let work: [WorkTable.Work] = [
-            .component(pod("early")), .component(pod("scored")), .request(request()), .component(pod("late")),
-            .component(inStrategy),
-        ]
-        #expect(UncleanExit(.outOfMemory, work: work).suspects == [pod("early")])
-        for cause in [UncleanExit.Cause.kill, .machineRestart, .fatalSignal] {
-            #expect(UncleanExit(cause, work: work).suspects.isEmpty)
-        }
-    }
-
-    @Test("never gets a namespace or a component skipped by suspicion")
-    func suspicions() {
-        var history = CrashHistory()
-        for number in Array(0..<20) + [0] { history.suspect(pod("\(number)"), seconds: 7) }
-        let read = CrashHistory(history.text)
-        #expect(read.skippedScope(of: pod("0")) == .object)
-        #expect(read.skippedScope(of: pod("1")) == nil)
-    }
 }

@@ -23,8 +23,8 @@ HEADERS = {"Authorization": "Bearer admin-token", "Content-Type": "application/j
 SPEC = {"containers": [{"name": "a", "image": "a"}]}
 SIGNALS = {"overflow": signal.SIGSEGV, "kill": signal.SIGKILL}
 IN_PROGRESS = "in progress when the previous process ended: "
-#: Offsets in the file of work in progress.
-KILL_COUNT, BOOT_ID = 15, 16
+#: An offset in the file of work in progress.
+BOOT_ID = 16
 
 
 def connect(plane):
@@ -63,13 +63,6 @@ def die_at_start(plane, by):
     plane.flags = ()
     plane.launch()
     assert plane.process.wait(PATIENCE_SECONDS) == -SIGNALS[by]
-
-
-def change_record(plane, *offsets):
-    """To the next process, it looks as if the kernel's value had changed."""
-    with open(plane.data / "crashes.in-progress", "r+b") as file:
-        for offset in offsets:
-            os.pwrite(file.fileno(), b"z", offset)
 
 
 def on_event_loop(plane):
@@ -144,17 +137,19 @@ def test_an_object_that_overflows_a_controller_is_skipped(tmp_path):
 
 
 @pytest.mark.debug
-def test_an_object_is_skipped_after_kills_only_if_memory_ran_out(tmp_path):
+def test_kills_are_logged_and_cause_no_skip(tmp_path):
     plane = with_objects(tmp_path, "deployment-controller//fatal", "kill")
     assert plane.stop() == 0
-    # Each start dies again, so the earlier deaths have caused no skip.
-    for changed in ([BOOT_ID, KILL_COUNT], [], [KILL_COUNT], [KILL_COUNT]):
+    for _ in range(3):
         die_at_start(plane, "kill")
-        change_record(plane, *changed)
+    # To the next process, it looks as if the machine had restarted.
+    with open(plane.data / "crashes.in-progress", "r+b") as file:
+        os.pwrite(file.fileno(), b"z", BOOT_ID)
+    del plane.environment["MARTLET_TRAP_AT"]
     plane.start()
-    eventually(lambda: "skips default/fatal" in log(plane))
-    assert log(plane).count(IN_PROGRESS + "deployment-controller, working on default/fatal") == 4
-    assert log(plane).count("ran out of memory") == 2 and log(plane).count("the machine stopped") == 1
+    eventually(lambda: plane.get(f"{DEPLOYMENTS}/fatal")["status"])
+    assert log(plane).count(IN_PROGRESS + "deployment-controller, working on default/fatal") == 3
+    assert log(plane).count("the machine stopped") == 1
 
 
 @pytest.mark.parametrize("by", SIGNALS)

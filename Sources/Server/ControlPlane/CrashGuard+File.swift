@@ -17,15 +17,14 @@ extension CrashGuard {
                 return nil
             }
         }
-        var history = CrashHistory(read(path) ?? "", nowSeconds: time.now.seconds)
+        let history = CrashHistory(read(path) ?? "", nowSeconds: time.now.seconds)
         if history.damagedCount > 0 { logger.warning("\(path) has \(history.damagedCount) damaged lines") }
-        for crash in history.crashes where !crash.isSuspicion {
+        for crash in history.crashes {
             logger.warning("the process crashed at \(Timestamp(seconds: crash.seconds).rfc3339) in \(crash.activity)")
         }
         do throws(FileError) {
             try WorkFile.start(at: path + ".in-progress") { exit in
                 for line in exit.report { logger.warning("\(line)") }
-                for activity in exit.suspects { history.suspect(activity, seconds: time.now.seconds) }
             }
         } catch { logger.warning("work in progress is not recorded, so a kill will leave no trace: \(error)") }
         let save: @Sendable (CrashHistory) -> Void = { history in
@@ -35,7 +34,7 @@ extension CrashGuard {
         }
         do throws(FileError) {
             // Drops old lines, and one that was cut off, so that the next crash has a line of its own.
-            if Files.exists(path) || !history.text.isEmpty { try Files.write(Array(history.text.utf8), to: path) }
+            if Files.exists(path) { try Files.write(Array(history.text.utf8), to: path) }
         } catch { logger.warning("\(error)") }
         FatalSignals.recordCrashes(in: path)
         self.init(

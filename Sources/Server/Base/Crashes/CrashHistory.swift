@@ -6,8 +6,6 @@ package struct CrashHistory: Equatable, Sendable {
         /// Since 1970.
         package var seconds: Int64
         package var activity: Activity
-        /// Whether the activity was merely in progress at an out-of-memory kill. That counts only against its object.
-        package fileprivate(set) var isSuspicion: Bool = false
 
         package init(seconds: Int64, _ activity: Activity) {
             self.seconds = seconds
@@ -44,8 +42,11 @@ package struct CrashHistory: Equatable, Sendable {
 
     /// Parses the lines of ``text``.
     package init(_ text: String = "", nowSeconds: Int64 = 0) {
-        // Earlier versions also recorded the libraries of strategies.
-        let lines = text.split(separator: "\n").filter { !["ended", "in-use"].contains($0.prefix { $0 != " " }) }
+        // Earlier versions also recorded the libraries of strategies and, with a seventh field, out-of-memory kills.
+        let lines = text.split(separator: "\n").filter { line in
+            !["ended", "in-use"].contains(line.prefix { $0 != " " })
+                && line.utf8.count { $0 == UInt8(ascii: "\t") } != 6
+        }
         let parsed: [Crash?] = lines.suffix(Self.crashesMax).map(Crash.init(line:))
         damagedCount = parsed.count { $0 == nil }
         crashes = parsed.compactMap { $0 }.filter { $0.seconds > nowSeconds - Self.keptSeconds }
@@ -56,28 +57,20 @@ package struct CrashHistory: Equatable, Sendable {
     /// Returns the widest scope that is skipped and contains `activity`. A crash in an included strategy counts
     /// against the pod that it was called for.
     package func skippedScope(of activity: Activity) -> Scope? {
-        let all = crashes.filter { $0.activity.component == activity.component }.map { crash in
-            var crash = crash
-            crash.activity.strategy = ""
-            return crash
+        let own: [Activity] = crashes.filter { $0.activity.component == activity.component }.map { crash in
+            var crashed: Activity = crash.activity
+            crashed.strategy = ""
+            return crashed
         }
-        let own: [Activity] = all.filter { !$0.isSuspicion }.map(\.activity)
         if own.count >= Scope.component.crashesMax { return .component }
         let inNamespace: Int = activity.namespace.isEmpty ? 0 : own.count { $0.namespace == activity.namespace }
         if inNamespace >= Scope.namespace.crashesMax { return .namespace }
-        let onObject: Int = activity.name.isEmpty ? 0 : all.count { $0.activity == activity }
+        let onObject: Int = activity.name.isEmpty ? 0 : own.count { $0 == activity }
         return onObject >= Scope.object.crashesMax ? .object : nil
     }
 
     /// The time of the last crash in exactly this activity.
     package func lastSeconds(of activity: Activity) -> Int64? { crashes.last { $0.activity == activity }?.seconds }
-
-    /// Records that an activity may have caused an out-of-memory kill.
-    package mutating func suspect(_ activity: Activity, seconds: Int64) {
-        var crash = Crash(seconds: seconds, activity)
-        crash.isSuspicion = true
-        crashes.append(crash)
-    }
 
     /// Gives an object new attempts. Its crashes still count for its namespace and its component.
     package mutating func forgive(_ activity: Activity) {
@@ -87,7 +80,6 @@ package struct CrashHistory: Equatable, Sendable {
 
 extension CrashHistory.Crash {
     /// Seconds, component, kind, namespace, name and strategy: percent-encoded, with tabs between them.
-    /// A suspicion has the seventh field `memory`.
     package var line: String { StringSink.text { writeLine(to: &$0) } }
 
     package func writeLine(to sink: inout some TextSink) {
@@ -101,19 +93,16 @@ extension CrashHistory.Crash {
         field(activity.namespace)
         field(activity.name)
         field(activity.strategy)
-        if isSuspicion { field("memory") }
         sink.put("\n")
     }
 
     fileprivate init?(line: Substring) {
         let fields: [String] = line.split(separator: "\t", omittingEmptySubsequences: false)
             .map { PercentEncoding.decode($0) }
-        let isSuspicion: Bool = fields.dropFirst(6) == ["memory"]
-        guard fields.count == 6 || isSuspicion, let seconds = Int64(fields[0]) else { return nil }
+        guard fields.count == 6, let seconds = Int64(fields[0]) else { return nil }
         var activity: Activity = Activity(component: fields[1])
             .about(kind: fields[2], namespace: fields[3], name: fields[4])
         activity.strategy = fields[5]
         self.init(seconds: seconds, activity)
-        self.isSuspicion = isSuspicion
     }
 }

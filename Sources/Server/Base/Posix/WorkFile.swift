@@ -1,5 +1,4 @@
 import Crashes
-import Dispatch
 import Glibc
 import Synchronization
 
@@ -9,23 +8,18 @@ import Synchronization
     private enum Layout {
         static let version: Int = 0
         static let hasCrashed: Int = 1
-        /// The kernel's count of out-of-memory kills, as last seen.
-        static let killCount: Range<Int> = 8..<16
         static let bootID: Range<Int> = 16..<52
         static let table: Int = 64
     }
 
     private static let version: UInt8 = 1
     private static var byteCount: Int { Layout.table + WorkTable.byteCount }
-    /// The kill of another process is no longer mistaken for this one's after this time.
-    private static let refreshSeconds: Int = 5
     private static let opened: AtomicLazyReference<WorkFile> = AtomicLazyReference()
 
     static var current: WorkFile? { opened.load() }
 
     private let path: String
     private let memory: UnsafeMutableRawPointer
-    private let timer: any DispatchSourceTimer = DispatchSource.makeTimerSource()
 
     /// Records all further work of the process in a file. Does nothing if the process has such a file already.
     ///
@@ -59,13 +53,9 @@ import Synchronization
     }
 
     private func begin() {
-        store(Self.bootID, in: Layout.bootID)
-        refresh()
+        for (offset, byte) in zip(Layout.bootID, Self.bootID ?? []) { store(byte, at: offset) }
         store(Self.version, at: Layout.version)
         unsafe WorkTable(memory: memory + Layout.table).install()
-        timer.setEventHandler { self.refresh() }
-        timer.schedule(deadline: .now() + .seconds(Self.refreshSeconds), repeating: .seconds(Self.refreshSeconds))
-        timer.resume()
     }
 
     func remove() { unsafe unlink(path) }
@@ -90,12 +80,6 @@ import Synchronization
         return true
     }
 
-    private func refresh() { store(Self.killCount, in: Layout.killCount) }
-
-    private func store(_ bytes: [UInt8]?, in range: Range<Int>) {
-        for (offset, byte) in zip(range, bytes ?? []) { store(byte, at: offset) }
-    }
-
     private func store(_ byte: UInt8, at offset: Int) {
         unsafe memory.storeBytes(of: byte, toByteOffset: offset, as: UInt8.self)
     }
@@ -107,25 +91,12 @@ import Synchronization
                 .fatalSignal
             } else if let bootID, !bootID.starts(with: bytes[Layout.bootID]) {
                 .machineRestart
-            } else if bootID != nil, let killCount, !killCount.elementsEqual(bytes[Layout.killCount]) {
-                .outOfMemory
             } else {
                 .kill
             }
         return UncleanExit(cause, work: WorkTable.work(in: bytes[Layout.table...]))
     }
 
-    // Sandboxes may hide these two files. No kill then counts as an out-of-memory kill.
-
+    /// Sandboxes may hide this file.
     private static var bootID: [UInt8]? { try? Files.read("/proc/sys/kernel/random/boot_id") }
-
-    /// Of the whole machine: a service or container gets a new control group, with new counters, at each start.
-    private static var killCount: [UInt8]? {
-        let label: [UInt8] = Array("oom_kill ".utf8)
-        let lines = (try? Files.read("/proc/vmstat"))?.split(separator: UInt8(ascii: "\n"))
-        guard let line = lines?.first(where: { $0.starts(with: label) }),
-            let count = UInt64(String(decoding: line.dropFirst(label.count), as: UTF8.self))
-        else { return nil }
-        return (0..<8).map { (index: UInt64) in UInt8(truncatingIfNeeded: count >> (8 * index)) }
-    }
 }
