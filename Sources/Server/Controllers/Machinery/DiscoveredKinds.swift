@@ -9,8 +9,6 @@ struct DiscoveredKinds: Sendable {
     private(set) var types: [String: [MessageType]] = [:]
     /// Why the resources of an API version are not known now. Its earlier ones are kept in ``types``.
     private(set) var failures: [String: String] = [:]
-    /// The API versions whose resources have ever been known.
-    private(set) var known: Set<String> = []
 
     private static let builtInVersions: Set<String> = Set(Schema.resourceTypes.map(\.apiVersion))
 
@@ -35,10 +33,8 @@ struct DiscoveredKinds: Sendable {
                 listed = try await client.resources(of: apiVersion).map {
                     MessageType(customKind: $0.kind, group: parts[0], version: parts[1], resource: $0.resource)
                 }
-                found.known.insert(apiVersion)
             } catch {
                 found.failures[apiVersion] = error.message
-                if known.contains(apiVersion) { found.known.insert(apiVersion) }
             }
             for type in listed where !builtIn.contains(type.resourceName) {
                 found.types[type.resourceName, default: []].append(type)

@@ -1,7 +1,6 @@
 import APIClient
 import APIErrors
 import Kubernetes
-import Logging
 import Synchronization
 import Wire
 
@@ -11,15 +10,11 @@ public final class NamespaceController: Controller {
     static let finalizer = "kubernetes"
     /// Interval between checks of a namespace that is not empty yet.
     static let pause = Duration.seconds(1)
-    /// How long a namespace waits for an extension API server that is down. Kubernetes waits without a limit.
-    static let discoveryWaitMax = Duration.seconds(15 * 60)
 
     private let context: ControllerContext
     private let loop: ControllerLoop
     private let writer: Writer
     private let namespaces: Informer
-    /// Since when namespaces have waited for an extension API server.
-    private let waits: TimerTable
     /// The kinds that each namespace has no objects of any more. They are not listed while it waits for others.
     private let cleared: Mutex<[ObjectKey: Set<MessageType>]> = Mutex([:])
 
@@ -28,7 +23,6 @@ public final class NamespaceController: Controller {
         loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
-        waits = loop.timers("namespaces")
         loop.reconciles(namespaces)
     }
 
@@ -39,41 +33,16 @@ public final class NamespaceController: Controller {
             guard let namespace = namespaces.view(CoreV1.Namespace.self, key),
                 namespace.metadata.isBeingDeleted,
                 namespace.spec.finalizers.contains(Self.finalizer)
-            else {
-                waits[key] = [:]
-                return nil
-            }
+            else { return nil }
             var content = try await empty(namespace, skipping: known)
-            if !content.undiscovered.isEmpty { _ = waits.keep([namespace.metadata.uid], of: key) }
             // A creation that was admitted before the deletion may have arrived since.
-            if known?.isEmpty == false, content.counts.isEmpty, content.failures.isEmpty,
-                content.undiscovered.isEmpty || hasWaitedForDiscovery(namespace)
-            {
+            if known?.isEmpty == false, content.isEmpty {
                 known = nil
                 content = try await empty(namespace, skipping: nil)
             }
-            stopWaitingForDiscovery(of: namespace, &content)
             if !content.isEmpty { cleared.withLock { [all = content.cleared.union(known ?? [])] in $0[key] = all } }
             return try await writer.perform(Self.decide(namespace, content, now: context.time.now))
         }
-    }
-
-    private func hasWaitedForDiscovery(_ namespace: CoreV1.Namespace) -> Bool {
-        let since: Duration? = waits[ObjectKey(of: namespace.tree)][namespace.metadata.uid]
-        return since.map { waits.clock.now - $0 >= Self.discoveryWaitMax } ?? false
-    }
-
-    /// Gives up on extension API servers that are the only thing left, and have been down for too long.
-    private func stopWaitingForDiscovery(of namespace: CoreV1.Namespace, _ content: inout NamespaceContent) {
-        guard !content.undiscovered.isEmpty, content.counts.isEmpty, content.failures.isEmpty,
-            hasWaitedForDiscovery(namespace)
-        else { return }
-        let message =
-            "the namespace \(namespace.metadata.name) is deleted without its objects in APIs that are unavailable: "
-            + content.undiscovered.keys.sorted().joined(separator: ", ")
-        context.logger.warning("\(message)")
-        context.events.record(EventNote(.warning, about: .init(to: namespace.tree), "ContentNotDeleted", message))
-        content.undiscovered = [:]
     }
 
     /// Decides what to do with a namespace that is being deleted, given its remaining content.
@@ -106,10 +75,7 @@ public final class NamespaceController: Controller {
         guard content.isEmpty else { return content }
         let discovered = try await context.kinds.discover()
         let custom = context.kinds.custom.filter { $0.resource?.isNamespaced == true && $0.serves("list", "delete") }
-        // An API that is known to store nothing in namespaces, such as that of metrics, is not waited for.
-        content.undiscovered = discovered.failures.filter { apiVersion, _ in
-            !discovered.known.contains(apiVersion) || custom.contains { $0.apiVersion == apiVersion }
-        }
+        content.undiscovered = discovered.failures
         for type in Self.contentTypes + custom where discovered.failures[type.apiVersion] == nil {
             await clear(type)
         }
