@@ -1,6 +1,7 @@
 import APIClient
 import Authorization
 import FakeAPI
+import InProcess
 import Kubernetes
 import Logging
 import Registry
@@ -68,6 +69,36 @@ struct BuiltInObjectsTests {
         try await objects(api).create()
         #expect(!names().contains("v1alpha2.scheduling.k8s.io"))
         #expect(names().contains("v1.scheduling.k8s.io"))
+    }
+
+    @Test("a deleted join role or binding stays deleted", arguments: 0..<3)
+    func joinRoles(deletedWitness: Int) async throws {
+        let api = try RealAPI()
+        try await objects(api.client).create()
+        let addresses: [ResourceAddress] = BuiltInObject.joinRoles.map { ResourceAddress(of: $0.object) }
+        let witnesses: [[ResourceAddress]] = [
+            [], [ResourceAddress(of: BuiltInObject.schedulingPolicy.object)],
+            [ResourceAddress(RbacV1.ClusterRole.messageType, name: BuiltInObject.simulatedNodesRole)],
+        ]
+        for address in addresses + witnesses[deletedWitness] {
+            _ = try await api.client.delete(address, DeleteOptions())
+        }
+        try await objects(api.client).create()
+        for address in addresses {
+            let options = ListOptions(selection: Selection(fields: "metadata.name=\(address.name ?? "")"))
+            #expect(try await api.client.list(ResourceAddress(address.type), options).items.isEmpty)
+        }
+        for address in witnesses[deletedWitness] { _ = try await api.client.get(address) }
+    }
+
+    @Test("a first start that has created only some join roles is completed")
+    func interruptedStart() async throws {
+        let api = try RealAPI()
+        for object in BuiltInObject.namespaces + BuiltInObject.joinRoles.prefix(2) {
+            try await api.client.ensure(object)
+        }
+        try await objects(api.client).create()
+        for role in BuiltInObject.joinRoles { _ = try await api.client.get(ResourceAddress(of: role.object)) }
     }
 
     @Test("a cluster with simulated nodes has a default storage class, and keeps what became of it")

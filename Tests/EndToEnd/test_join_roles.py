@@ -2,6 +2,7 @@
 
 from etcd import serve
 from kubectl import Kubectl
+from members import Members
 from plane import API_ONLY, ControlPlane, make_key_and_certificate
 from waiting import eventually
 
@@ -20,12 +21,21 @@ def test_another_tools_cluster_on_etcd_gets_none(tmp_path, etcd):
     assert "kubeadm:" not in kubectl("get", "clusterroles,clusterrolebindings,roles,rolebindings", "-A", "-o", "name")
 
 
-def test_a_cluster_of_kubeadm_keeps_a_removal(tmp_path):
+def test_a_removal_outlasts_the_restart_of_each_member(tmp_path):
+    members = Members(tmp_path, 3, *API_ONLY).start()
+    Kubectl(members.planes[0])("delete", APPROVAL)
+    for plane in members.planes:
+        assert plane.stop() == 0
+        assert not Kubectl(plane.start())("get", APPROVAL, "--ignore-not-found")
+    assert members.stop() == [0, 0, 0]
+
+
+def test_an_imported_cluster_gets_them_unless_kubeadm_has_set_it_up(tmp_path):
     plane = ControlPlane(tmp_path, *API_ONLY).start()
     kubectl = Kubectl(plane)
 
     def comes_back():
-        kubectl("delete", APPROVAL)
+        kubectl("delete", APPROVAL, "clusterrole/martlet:simulated-nodes", "schedulingpolicy/default")
         assert plane.stop() == 0
         plane.start()
         return bool(kubectl("get", APPROVAL, "--ignore-not-found"))

@@ -72,9 +72,22 @@ public struct BuiltInObjects: Sendable {
             + (settings.volumeProvisioner.map { [BuiltInObject.storageClass(provisioner: $0)] } ?? [])
     }
 
-    /// None for a cluster that another tool has set up: there, a missing binding was removed on purpose or never wanted.
+    /// Objects of ``atStart`` that only Martlet creates, and only after the join roles. Either shows an earlier start.
+    private static let witnesses: [ResourceAddress] = [
+        ResourceAddress(of: BuiltInObject.schedulingPolicy.object),
+        ResourceAddress(RbacV1.ClusterRole.messageType, name: BuiltInObject.simulatedNodesRole),
+    ]
+
+    /// None after the first start, or if another tool has set up the cluster: a missing binding was then deleted on
+    /// purpose or never wanted.
     private func joinRoles() async throws(APIError) -> [BuiltInObject] {
         guard !settings.isOnForeignEtcd else { return [] }
+        for address in Self.witnesses {
+            do throws(APIError) {
+                _ = try await client.get(address)
+                return []
+            } catch  where error.isNotFound {}
+        }
         do throws(APIError) {
             let configuration = try await client.get(
                 CoreV1.ConfigMap.self, namespace: KubeadmConfiguration.namespace, name: "kubeadm-config")
@@ -158,7 +171,8 @@ public struct BuiltInObjects: Sendable {
     private func ensureInitial(with others: [BuiltInObject] = []) async throws(APIError) -> Bool {
         var errors: [APIError] = []
         var objects = atStart + others
-        do throws(APIError) { objects += try await joinRoles() } catch { errors.append(error) }
+        do throws(APIError) { errors = await self.errors(ensuring: try await joinRoles()) } catch { errors = [error] }
+        if !errors.isEmpty { objects.removeAll { Self.witnesses.contains(ResourceAddress(of: $0.object)) } }
         errors += await self.errors(ensuring: objects)
         for name in BuiltInObject.namesOfOtherAPIServices(settings.optionalAPIs) {
             do throws(APIError) { try await removeAPIService(name) } catch { errors.append(error) }

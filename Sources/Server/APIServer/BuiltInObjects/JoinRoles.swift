@@ -4,7 +4,7 @@ import Wire
 extension BuiltInObject {
     /// What lets nodes join with a bootstrap token: the roles and bindings that `kubeadm init` makes, by its names.
     ///
-    /// They are made where they are missing, and left as they are otherwise: without subjects, a binding lets nobody in.
+    /// Only the first start creates them, so an administrator can change or delete them.
     static let joinRoles: [BuiltInObject] = {
         let joining = subject("Group", "system:bootstrappers:kubeadm:default-node-token")
         let requests = "system:certificates.k8s.io:certificatesigningrequests"

@@ -3,6 +3,8 @@ import Kubernetes
 import Wire
 
 extension BuiltInObject {
+    static let simulatedNodesRole: String = "martlet:simulated-nodes"
+
     /// The roles and bindings of Kubernetes, and those of the simulated nodes.
     ///
     /// - Parameters:
@@ -16,7 +18,7 @@ extension BuiltInObject {
 
     /// The permissions of that user, in addition to those of a node.
     private static func policy(ofSimulatedNodes user: String) -> [Message] {
-        let name = "martlet:simulated-nodes"
+        let name: String = simulatedNodesRole
         let role = RbacV1.ClusterRole {
             $0.metadata.name = name
             $0.rules = [
