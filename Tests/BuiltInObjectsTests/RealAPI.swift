@@ -16,7 +16,7 @@ final class RealAPI: Sendable {
     let store: Store
     private let directory: URL
 
-    init() throws {
+    init(optionalAPIs: OptionalAPIs = OptionalAPIs()) throws {
         directory = FileManager.default.temporaryDirectory
             .appendingPathComponent("martlet-built-in-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
@@ -29,7 +29,7 @@ final class RealAPI: Sendable {
                 now: { Timestamp(seconds: 1_700_000_000) }, makeUID: { UUID().uuidString },
                 random: { 1 }, isTimeZone: { _ in true }),
             serviceRange: .standard, authorizer: Authorizer(),
-            tokens: TokenRequests(issuer: "tests", audiences: ["tests"]) { _ in "a.b.c" })
+            tokens: TokenRequests(issuer: "tests", audiences: ["tests"]) { _ in "a.b.c" }, optionalAPIs: optionalAPIs)
         server = APIServer(
             authenticator: Authenticator(),
             nonResourceEndpoints: NonResourceEndpoints(jsonWebKeys: "{}", issuer: "tests") {

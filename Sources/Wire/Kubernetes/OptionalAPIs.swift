@@ -4,8 +4,10 @@ public import Wire
 public struct OptionalAPIs: Equatable, Sendable {
     /// A kind whose version is off by default is served if its feature is on here.
     public var features = Features()
-    /// Kinds that clients cannot use or discover. The components in the server's process still use them.
+    /// Kinds that clients cannot use or discover.
     public var disabled: Set<MessageType> = []
+    /// Whether pods and their templates can have privileged and HostProcess containers.
+    public var allowsPrivileged: Bool = true
 
     /// The PodGroups and Workloads of `scheduling.k8s.io/v1alpha2`.
     public var hasPodGroups: Bool { features.has(.genericWorkload) }
@@ -29,6 +31,11 @@ public struct OptionalAPIs: Equatable, Sendable {
 
     /// Whether the server has a kind: one that is always on, or one that is switched on.
     public func contains(_ type: MessageType) -> Bool { Self.feature(of: type).map(features.has) ?? true }
+
+    /// Whether a kind is disabled in all of its versions.
+    public func isWhollyDisabled(_ type: MessageType) -> Bool {
+        disabled.contains(type) && !resourceTypes.contains { $0.group == type.group && $0.kind == type.kind }
+    }
 
     /// The types that a REST resource serves.
     public var resourceTypes: [MessageType] { Schema.resourceTypes.filter { contains($0) && !disabled.contains($0) } }

@@ -107,6 +107,8 @@ public struct InProcessClient: APIClient {
         _ verb: Operation.Verb, _ address: ResourceAddress, _ object: Message? = nil,
         _ options: WriteOptions = WriteOptions()
     ) throws(APIError) -> Operation {
+        // The server itself needs its built-in objects.
+        if server.isDisabled(address.type), identity.name != UserInfo.system.name { throw .unknownPath }
         var subresource: Resource.Subresource?
         if let name = address.subresource {
             subresource = address.resource.subresources.first { $0.name == name }

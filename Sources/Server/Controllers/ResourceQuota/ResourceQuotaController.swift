@@ -54,10 +54,12 @@ public struct ResourceQuotaController: Controller {
             else { return [] }
             return quotas.keys(in: pod.metadata.namespace)
         }
-        loop.watches(context.informers.informer(ResourceV1.ResourceClaim.messageType)) { change in
-            let wasForPod =
-                change.new == nil && change.old.flatMap(ResourceV1.ResourceClaim.init)?.podOfResources != nil
-            return wasForPod ? quotas.keys(in: change.key.namespace) : []
+        if !context.settings.optionalAPIs.isWhollyDisabled(ResourceV1.ResourceClaim.messageType) {
+            loop.watches(context.informers.informer(ResourceV1.ResourceClaim.messageType)) { change in
+                let wasForPod =
+                    change.new == nil && change.old.flatMap(ResourceV1.ResourceClaim.init)?.podOfResources != nil
+                return wasForPod ? quotas.keys(in: change.key.namespace) : []
+            }
         }
         if context.settings.releasesQuotas { followReleases() }
         podLoop.ignoresReads(of: quotas).reconciles(pods, only: .podsBeingDeleted) { change in
@@ -166,7 +168,7 @@ public struct ResourceQuotaController: Controller {
         var count: QuotaCount = QuotaCount()
         let custom = context.kinds.custom.filter { $0.resource?.isNamespaced == true && $0.serves("list") }
         let limited = Set(quota.spec.hard.keys)
-        for type in Self.countedTypes + custom {
+        for type in Self.countedTypes + custom where !context.settings.optionalAPIs.isWhollyDisabled(type) {
             let names = limited.filter { QuotaUsage.covers($0, for: type) }
             guard !names.isEmpty else { continue }
             for name in names { count.counted[name, default: .zero] += .zero }

@@ -1,5 +1,6 @@
 import APIErrors
 public import Authentication
+import Kubernetes
 import Registry
 import Timeouts
 public import Wire
@@ -38,6 +39,11 @@ extension APIServer {
     /// Whether an extension API server has the objects of a kind.
     package func isAggregated(_ type: MessageType) -> Bool {
         type.isCustom && registry.resources.current.remote.api(path: "/apis/\(type.apiVersion)") != nil
+    }
+
+    /// Whether `--runtime-config` has disabled all versions of a kind.
+    package func isDisabled(_ type: MessageType) -> Bool {
+        registry.resources.current.optionalAPIs.isWhollyDisabled(type)
     }
 
     private static let readTimeout = Duration.seconds(30)
