@@ -70,11 +70,25 @@ package struct CertificateFiles: Equatable, Sendable {
     ///
     /// - Throws: ``SettingError`` that names the unusable file.
     package func read() throws(SettingError) -> Contents {
+        let clientCAsPEM: [UInt8] = try readClientCAs()
+        let proxyCAsPEM: [UInt8] = try readProxyCAs()
+        var contents: Contents = try readServing()
+        contents.clientCAsPEM = clientCAsPEM
+        contents.proxyCAsPEM = proxyCAsPEM
+        return contents
+    }
+
+    func readClientCAs() throws(SettingError) -> [UInt8] {
+        if let clientCAs { try SettingFile.readAuthorities(clientCAs, "--client-ca-file") } else { [] }
+    }
+
+    func readProxyCAs() throws(SettingError) -> [UInt8] {
+        if let proxyCAs { try SettingFile.readAuthorities(proxyCAs, "--requestheader-client-ca-file") } else { [] }
+    }
+
+    /// Returns the contents without CAs.
+    func readServing() throws(SettingError) -> Contents {
         var contents = Contents()
-        if let clientCAs { contents.clientCAsPEM = try SettingFile.readAuthorities(clientCAs, "--client-ca-file") }
-        if let proxyCAs {
-            contents.proxyCAsPEM = try SettingFile.readAuthorities(proxyCAs, "--requestheader-client-ca-file")
-        }
         if let serving { contents.serving = try serving.read() }
         for files in named {
             let pair = try SettingFile.readPair(
