@@ -156,6 +156,9 @@ struct Martlet: AsyncParsableCommand {
     /// The root walks all flags of its subcommand again, which takes much of a debug build's start. So `serve` is parsed
     /// alone, and the root only words its errors and its help.
     private static func parseCommand(_ words: [String]) throws -> any ParsableCommand {
+        if let component = KubernetesFlag.Component.migrated.first(where: { $0.name == words.first }) {
+            return try parseAsRoot([component.name] + KubernetesDefaults.added(to: Array(words[1...]), of: component))
+        }
         guard words.first == "serve" else { return try parseAsRoot(words) }
         do { return try Serve.parse(Array(words.dropFirst())) } catch { return try parseAsRoot(words) }
     }

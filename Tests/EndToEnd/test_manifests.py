@@ -81,6 +81,7 @@ def test_a_ca_that_an_earlier_start_left_is_not_trusted(machine):
     pki, url = machine.folder / "pki", f"https://127.0.0.1:{machine.port}"
     machine.start(
         "kube-apiserver", f"--client-ca-file={pki}/ca.crt", f"--etcd-servers={machine.etcd.urls}",
+        "--authorization-mode=RBAC",
         f"--etcd-cafile={pki}/etcd/ca.crt", f"--etcd-certfile={pki}/etcd/client.crt",
         f"--etcd-keyfile={pki}/etcd/client.key", f"--secure-port={machine.port}", f"--cert-dir={machine.folder}/run")
     eventually(lambda: machine.healthy(machine.port, "/readyz"))

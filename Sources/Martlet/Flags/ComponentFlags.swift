@@ -9,9 +9,9 @@ struct ComponentFlags: ParsableArguments {
     var kubeconfig: String?
     @Option(help: "URL of the API server. Overrides the URL in --kubeconfig.")
     var master: String?
-    @Option(help: "Kubeconfig for delegated authentication of /metrics clients. Default: --kubeconfig.")
+    @Option(help: "Kubeconfig for delegated authentication of /metrics clients. Default: the pod's account.")
     var authenticationKubeconfig: String?
-    @Option(help: "Kubeconfig for delegated authorization of /metrics clients. Default: --kubeconfig.")
+    @Option(help: "Kubeconfig for delegated authorization of /metrics clients. Default: the pod's account.")
     var authorizationKubeconfig: String?
     @Option(help: "Comma-separated paths that need no authorization.")
     var authorizationAlwaysAllowPaths: String = "/healthz,/readyz,/livez"

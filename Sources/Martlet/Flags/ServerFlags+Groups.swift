@@ -101,6 +101,8 @@ extension ServerFlags {
     }
 
     struct AdmissionFlags: ParsableArguments {
+        @Option(help: "Whether pods can have privileged containers and Windows HostProcess containers.")
+        var allowPrivileged: Bool = true
         @Option(help: "Comma-separated list of admission plugins to enable in addition to the default ones.")
         var enableAdmissionPlugins = ""
         @Option(help: "Comma-separated list of admission plugins to disable.")

@@ -110,6 +110,7 @@ extension Settings {
         features = gates.features
         optionalAPIs = OptionalAPIs(features: runtimeConfig.effective(features))
         optionalAPIs.disabled = runtimeConfig.disabled
+        optionalAPIs.allowsPrivileged = serve.admission.allowPrivileged
         guard !placesGangs || !scheduler.hasExtenders else {
             throw SettingError("--config", "has extenders, which gang scheduling does not ask: disable one of them")
         }

@@ -9,8 +9,10 @@ import Wire
 /// The health checks and metrics of a component that runs on its own. As in Kubernetes, the API server decides who a
 /// client is and what it may read.
 package struct ComponentEndpoints: RequestHandler {
-    package var authenticator: any APIClient
-    package var authorizer: any APIClient
+    /// Without it, clients with a token are anonymous.
+    package var authenticator: (any APIClient)?
+    /// Without it, only `system:masters` may read more than the open paths.
+    package var authorizer: (any APIClient)?
     /// Paths that need no authorization. One that ends with `*` is a prefix.
     package var openPaths: [String]
     package var families: @Sendable () -> [MetricFamily]
@@ -18,7 +20,7 @@ package struct ComponentEndpoints: RequestHandler {
     package var podReader: (any APIClient)?
 
     package init(
-        authenticator: any APIClient, authorizer: any APIClient, openPaths: [String],
+        authenticator: (any APIClient)?, authorizer: (any APIClient)?, openPaths: [String],
         families: @escaping @Sendable () -> [MetricFamily]
     ) {
         self.authenticator = authenticator
@@ -63,6 +65,7 @@ package struct ComponentEndpoints: RequestHandler {
             return
         }
         let user: AuthenticationV1.UserInfo = try await user(of: request)
+        if user.groups.contains("system:masters") { return }
         let review = AuthorizationV1.SubjectAccessReview {
             $0.spec.user = user.username
             $0.spec.uid = user.uid
@@ -72,7 +75,7 @@ package struct ComponentEndpoints: RequestHandler {
                 $0.verb = "get"
             }
         }
-        guard try await !authorizer.create(review).status.allowed else { return }
+        if let authorizer, try await authorizer.create(review).status.allowed { return }
         throw APIError(
             code: 403, reason: .forbidden, message: "forbidden: User \"\(user.username)\" cannot get path \"\(path)\"")
     }
@@ -85,7 +88,7 @@ package struct ComponentEndpoints: RequestHandler {
             }
         }
         let words: [Substring] = (request.headers["authorization"] ?? "").split(separator: " ")
-        guard words.count == 2, words[0].lowercased() == "bearer" else {
+        guard let authenticator, words.count == 2, words[0].lowercased() == "bearer" else {
             return AuthenticationV1.UserInfo {
                 $0.username = "system:anonymous"
                 $0.groups = ["system:unauthenticated"]

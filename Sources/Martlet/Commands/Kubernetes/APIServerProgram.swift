@@ -22,6 +22,11 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
 
             With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given \
             CAs, and creates no CA and no admin.kubeconfig.
+
+            \(KubernetesDefaults.help(of: .apiServer))
+
+            NodeRestriction is off unless it is enabled. With --requestheader-client-ca-file, the other requestheader \
+            flags are empty by default.
             """, version: version, shouldDisplay: false)
 
     @Option(help: "IP address to listen on. Default: all interfaces, or 127.0.0.1 under envtest.")
@@ -33,9 +38,14 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             "Directory for files that are generated at each start. Its apiserver.crt and apiserver.key are"
                 + " used unless --tls-cert-file is set."))
     var certDir = "/var/run/kubernetes"
-    @Option(help: "Whether pods can have privileged containers. Only true is supported.")
-    var allowPrivileged = true
     @OptionGroup var flags: ServerFlags
+
+    /// Turns NodeRestriction off unless it is enabled. The parser calls this.
+    mutating func validate() {
+        guard !flags.admission.enableAdmissionPlugins.split(separator: ",").contains("NodeRestriction") else { return }
+        let disabled: String = flags.admission.disableAdmissionPlugins
+        flags.admission.disableAdmissionPlugins = disabled.isEmpty ? "NodeRestriction" : "\(disabled),NodeRestriction"
+    }
 
     mutating func run() async throws {
         var serve = try Serve.parse([])
@@ -87,7 +97,6 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
 
     /// Checks what this program requires beyond the settings of `martlet serve`.
     func checkedEtcdServers() throws(SettingError) -> String {
-        guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not supported") }
         guard let servers = flags.etcdServers else { throw SettingError("--etcd-servers", "is needed") }
         return servers
     }

@@ -123,10 +123,18 @@ final class Component: Sendable {
         return server
     }
 
-    private func client(of path: String?, _ flag: String) throws(SettingError) -> any APIClient {
-        guard let path, path != flags.kubeconfig else { return client }
+    /// Without a file, returns a client of the pod's service account; nil if there is none.
+    private func client(of path: String?, _ flag: String) throws(SettingError) -> (any APIClient)? {
+        if path == flags.kubeconfig { return client }
+        let found: Kubeconfig?
+        do { found = try path.map { try Kubeconfig(path: $0) } ?? Kubeconfig.inCluster() } catch {
+            guard path == nil else { throw SettingError(flag, "\(error)", file: path) }
+            // A static pod has the variables of a pod, but no token.
+            Logger(label: name).warning("\(flag) is not set, and the pod's service account is not usable: \(error)")
+            return nil
+        }
         do {
-            return HTTPAPIClient(try ClusterConnection(try Kubeconfig(path: path), userAgent: userAgent, loops: loops))
+            return try found.map { HTTPAPIClient(try ClusterConnection($0, userAgent: userAgent, loops: loops)) }
         } catch {
             throw SettingError(flag, "\(error)", file: path)
         }

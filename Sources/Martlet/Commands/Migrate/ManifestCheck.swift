@@ -113,7 +113,10 @@ struct ManifestCheck {
     private mutating func accepted<Command: ParsableCommand>(
         _ type: Command.Type, _ words: [String], _ component: KubernetesFlag.Component
     ) -> Command? {
-        do { return try Command.parse(words) } catch {}  // The flags at fault are named below.
+        func parse(_ words: [String]) throws -> Command {
+            try Command.parse(KubernetesDefaults.added(to: words, of: component))
+        }
+        do { return try parse(words) } catch {}  // The flags at fault are named below.
         var good: [String] = []
         for word in words {
             do {
@@ -125,7 +128,7 @@ struct ManifestCheck {
             }
         }
         var command: Command?
-        attempt(component) { command = try Command.parse(good) }
+        attempt(component) { command = try parse(good) }
         return command
     }
 

@@ -6,7 +6,8 @@ import Registry
 /// does not affect readiness: settings change one member at a time.
 struct SharedSettings: Sendable {
     private static let values: [String] = [
-        "allocate-node-cidrs", "anonymous-auth", "authorization-mode", "cloud-provider", "cluster-cidr",
+        "allocate-node-cidrs", "allow-privileged", "anonymous-auth", "authorization-mode", "cloud-provider",
+        "cluster-cidr",
         "control-plane-endpoint", "default-not-ready-toleration-seconds", "default-unreachable-toleration-seconds",
         "enable-bootstrap-token-auth", "etcd-compaction-interval", "event-ttl", "load-balancer-cidr",
         "node-cidr-mask-size", "node-load-balancers", "oidc-client-id", "oidc-groups-claim", "oidc-groups-prefix",

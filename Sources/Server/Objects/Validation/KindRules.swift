@@ -22,6 +22,8 @@ public final class KindRules: Sendable {
         public static let orphansDependents = Traits(rawValue: 1 << 3)
         /// A deletion never involves the garbage collector.
         public static let hasNoDependents = Traits(rawValue: 1 << 4)
+        /// An update may keep privileged containers that the cluster does not allow.
+        static let keepsPrivileged = Traits(rawValue: 1 << 5)
     }
 
     typealias UpdateStep = @Sendable (inout Message, Message, String?, ValidationContext) -> Void

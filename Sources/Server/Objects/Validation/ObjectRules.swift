@@ -120,12 +120,16 @@ public enum ObjectRules {
             rules.checkStatus?(new, old, &errors)
             return errors.all
         }
-        if rules.checksWholeUpdate { check(new, replacing: old, &errors) }
+        // A ban of privileged containers also applies to those that the stored object has.
+        let isBanned: Bool = !errors.context.optionalAPIs.allowsPrivileged && !rules.traits.contains(.keepsPrivileged)
+        if rules.checksWholeUpdate { check(new, replacing: isBanned ? nil : old, &errors) }
         for field in rules.immutableFields { field.check(new, old, &errors) }
         rules.checkUpdate?(new, old, subresource, &errors)
         if errors.all.isEmpty { return [] }
         // Errors that the stored object already has are ignored: an earlier version had fewer checks.
-        var known = ErrorCollector(errors.context)
+        var earlier: ValidationContext = errors.context
+        if isBanned { earlier.optionalAPIs.allowsPrivileged = true }
+        var known = ErrorCollector(earlier)
         check(old, &known)
         let before = Set(known.all)
         return errors.all.filter { !before.contains($0) }

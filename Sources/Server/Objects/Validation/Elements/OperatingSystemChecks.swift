@@ -85,6 +85,9 @@ enum OperatingSystemChecks {
                 "hostNetwork", false,
                 "hostNetwork must be true if pod contains any hostProcess containers")
         }
+        if !errors.context.optionalAPIs.allowsPrivileged {
+            errors.forbidden(nil, "hostProcess containers are disallowed by cluster policy")
+        }
     }
 
     private static let specificationBytesMax = 64 * 1024

@@ -15,7 +15,8 @@ enum PodSecurityChecks {
             .oneOf("supplementalGroupsPolicy", "Merge", "Strict"),
             .when(.isSet("seLinuxChangePolicy"), .rule(changePolicy))),
         checks(
-            CoreV1.SecurityContext.self, .within("runAsUser", ids), .within("runAsGroup", ids),
+            CoreV1.SecurityContext.self, .rule(privileged, if: "privileged"), .within("runAsUser", ids),
+            .within("runAsGroup", ids),
             .oneOf("procMount", "Default", "Unmasked"), .when(.equals("procMount", "Unmasked"), .rule(procMount)),
             .each("seccompProfile"),
             .rule(escalation, if: "privileged", "capabilities.add"), .each("windowsOptions", "appArmorProfile")),
@@ -29,6 +30,12 @@ enum PodSecurityChecks {
         guard let policy = context.seLinuxChangePolicy else { return }
         guard policy == "MountOption" else { return errors.oneOf(["Recursive"], "seLinuxChangePolicy", policy) }
         errors.without(.seLinuxMount) { $0.notSupported("seLinuxChangePolicy", policy, ["Recursive"]) }
+    }
+
+    @Sendable private static func privileged(_ context: CoreV1.SecurityContext, _ errors: inout ErrorCollector) {
+        if !errors.context.optionalAPIs.allowsPrivileged, context.privileged == true {
+            errors.forbidden("privileged", "disallowed by cluster policy")
+        }
     }
 
     @Sendable private static func procMount(

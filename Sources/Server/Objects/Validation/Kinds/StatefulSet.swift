@@ -4,6 +4,7 @@ internal import Wire
 enum StatefulSetRules {
     static let kinds = [
         KindRules(AppsV1.StatefulSet.self) { set in
+            set.traits = .keepsPrivileged
             set.generation = .changes()
             set.defaults = [
                 defaults(
