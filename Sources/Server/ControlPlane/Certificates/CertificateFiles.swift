@@ -70,11 +70,15 @@ package struct CertificateFiles: Equatable, Sendable {
     ///
     /// - Throws: ``SettingError`` that names the unusable file.
     package func read() throws(SettingError) -> Contents {
-        let clientCAsPEM: [UInt8] = try readClientCAs()
-        let proxyCAsPEM: [UInt8] = try readProxyCAs()
-        var contents: Contents = try readServing()
-        contents.clientCAsPEM = clientCAsPEM
-        contents.proxyCAsPEM = proxyCAsPEM
+        var contents = Contents()
+        contents.clientCAsPEM = try readClientCAs()
+        contents.proxyCAsPEM = try readProxyCAs()
+        if let serving { contents.serving = try serving.read() }
+        for files in named {
+            let pair = try SettingFile.readPair(
+                (files.certificate, "--tls-sni-cert-key"), (files.key, "--tls-sni-cert-key"))
+            contents.named.append(.init(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM, names: files.names))
+        }
         return contents
     }
 
@@ -84,18 +88,6 @@ package struct CertificateFiles: Equatable, Sendable {
 
     func readProxyCAs() throws(SettingError) -> [UInt8] {
         if let proxyCAs { try SettingFile.readAuthorities(proxyCAs, "--requestheader-client-ca-file") } else { [] }
-    }
-
-    /// Returns the contents without CAs.
-    func readServing() throws(SettingError) -> Contents {
-        var contents = Contents()
-        if let serving { contents.serving = try serving.read() }
-        for files in named {
-            let pair = try SettingFile.readPair(
-                (files.certificate, "--tls-sni-cert-key"), (files.key, "--tls-sni-cert-key"))
-            contents.named.append(.init(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM, names: files.names))
-        }
-        return contents
     }
 }
 
