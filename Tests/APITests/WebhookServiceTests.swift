@@ -1,6 +1,8 @@
 import API
+import Kubernetes
 import Registry
 import Testing
+import Wire
 
 @Suite("Webhooks behind services")
 struct WebhookServiceTests {
@@ -11,11 +13,40 @@ struct WebhookServiceTests {
         #"Internal error occurred: failed calling webhook "w.example.com": failed to call "#
         + #"webhook: Post "https://hook.b.svc:443/w?timeout=10s": "#
 
-    private func node(_ name: String, isSimulated: Bool, in world: World) async throws {
-        let mark = isSimulated ? #""simulated.martlet.dev/node":"true""# : ""
+    /// A world whose server simulates the node `simulated`. The node `annotated` only says that it is simulated.
+    private func simulating(
+        _ webhooks: FakeWebhooks, _ change: (inout AdmissionSettings) -> Void = { _ in }
+    ) async throws -> World {
+        let world = try await webhooks.world { settings in
+            settings.simulatesPods = { $0.metadata.name == "simulated" }
+            settings.disabledPlugins.insert("ServiceAccount")
+            change(&settings)
+        }
+        for name in ["simulated", "annotated"] {
+            try await world.must(
+                .post(
+                    "/api/v1/nodes",
+                    #"{"metadata":{"name":"\#(name)","annotations":{"simulated.martlet.dev/node":"true"}}}"#))
+        }
+        try await service(in: world)
+        return world
+    }
+
+    /// Creates the pod that all endpoints name, with the address 10.1.0.1.
+    private func pod(on node: String, isReady: Bool = true, in world: World) async throws {
+        let pods = "/api/v1/namespaces/b/pods"
         try await world.must(
             .post(
-                "/api/v1/nodes", #"{"metadata":{"name":"\#(name)","annotations":{\#(mark)}}}"#))
+                pods,
+                #"""
+                {"metadata":{"name":"hook","labels":{"app":"hook"}},
+                 "spec":{"nodeName":"\#(node)","containers":[{"name":"c","image":"i"}]}}
+                """#))
+        let ready: String = isReady ? "True" : "False"
+        try await world.must(
+            .merge(
+                pods + "/hook/status",
+                #"{"status":{"podIP":"10.1.0.1","conditions":[{"type":"Ready","status":"\#(ready)"}]}}"#))
     }
 
     private func service(_ spec: String = "", in world: World) async throws {
@@ -34,6 +65,7 @@ struct WebhookServiceTests {
             let parts = text.drop { $0 == "!" }.split(separator: "@")
             return #"""
                 {"addresses":["\#(parts[0])"],"nodeName":"\#(parts[1])",
+                 "targetRef":{"kind":"Pod","namespace":"b","name":"hook"},
                  "conditions":{"ready":\#(!text.hasPrefix("!"))}}
                 """#
         }
@@ -50,10 +82,7 @@ struct WebhookServiceTests {
     @Test("are called at a ready endpoint, under the name of the service")
     func endpoint() async throws {
         let webhooks = FakeWebhooks()
-        let world = try await webhooks.world()
-        try await node("real", isSimulated: false, in: world)
-        try await node("simulated", isSimulated: true, in: world)
-        try await service(in: world)
+        let world = try await simulating(webhooks)
         try await slice("!10.1.0.1@real", "10.1.0.2@real", "10.1.0.3@simulated", in: world)
         try await world.webhook("validating", "w", client: client)
         try await world.must(.post(maps, map))
@@ -104,39 +133,53 @@ struct WebhookServiceTests {
         #expect(endpoint.authority == "hook.b.svc:443")
     }
 
-    @Test(
-        "are left out with a warning if their pods are on simulated nodes, or will be",
-        arguments: [true, false])
-    func simulated(hasEndpoints: Bool) async throws {
-        let webhooks = FakeWebhooks { (_) throws(WebhookFailure) in throw .timedOut }
-        let world = try await webhooks.world()
-        try await node("n", isSimulated: true, in: world)
-        try await service(in: world)
-        if hasEndpoints { try await slice("10.1.0.1@n", in: world) }
+    @Test("are left out if the server simulates their ready pods, and each response says so")
+    func simulated() async throws {
+        let webhooks = FakeWebhooks()
+        let world = try await simulating(webhooks)
+        try await pod(on: "simulated", in: world)
+        try await slice("10.1.0.1@simulated", in: world)
         try await world.webhook("mutating", "w", client: client)
-        let made = try await world.must(.post(maps, map))
-        #expect(
-            made.warnings == [
-                #"299 - "the admission webhooks of service \"b/hook\" are not called: its pods are on simulated "#
-                    + #"nodes, which run no containers""#
-            ])
+        for name in ["first", "second"] {
+            #expect(
+                try await world.configMap(name).warnings == [
+                    #"299 - "the admission webhook \"w.example.com\" is not called: the pods of service \"b/hook\" "#
+                        + #"are on simulated nodes, which run no containers""#
+                ])
+        }
         #expect(webhooks.reviews.isEmpty)
-        // Charts create dozens of objects.
-        #expect(try await world.configMap("m2").warnings == [])
-        world.time.advance(by: .seconds(300))
-        #expect(try await world.configMap("m3").warnings == made.warnings)
     }
 
-    @Test("with pods on simulated nodes are called if the settings say so")
-    func simulatedAndCalled() async throws {
+    @Test(
+        "fail without a ready pod, whatever an EndpointSlice says",
+        arguments: [
+            ("simulated", false, "!10.1.0.1@simulated"), ("simulated", false, "10.1.0.1@simulated"),
+            ("simulated", true, "10.1.0.9@simulated"), ("annotated", true, "10.1.0.1@simulated"),
+            ("annotated", false, "!10.1.0.1@annotated"), ("", false, "10.1.0.1@simulated"),
+        ] as [(String, Bool, String)])
+    func unready(node: String, isReady: Bool, endpoint: String) async throws {
+        let world = try await simulating(FakeWebhooks())
+        try await world.webhook("validating", "w", client: client)
+        let message: String = failure + #"no endpoints available for service "hook""#
+        #expect(try await world.ask(.post(maps, map))["message"] == message)
+        if !node.isEmpty { try await pod(on: node, isReady: isReady, in: world) }
+        try await slice(endpoint, in: world)
+        #expect(try await world.ask(.post(maps, map))["message"] == message)
+    }
+
+    @Test(
+        "are called on a node that the server does not simulate, or if the settings say so",
+        arguments: [("annotated", true, true), ("simulated", false, true), ("simulated", true, false)])
+    func called(node: String, simulates: Bool, skips: Bool) async throws {
         let webhooks = FakeWebhooks()
-        let world = try await webhooks.world { $0.skipsSimulatedWebhooks = false }
-        try await node("n", isSimulated: true, in: world)
-        try await service(in: world)
+        let world = try await simulating(webhooks) { settings in
+            if !simulates { settings.simulatesPods = nil }
+            settings.skipsSimulatedWebhooks = skips
+        }
+        try await pod(on: node, in: world)
+        try await slice("10.1.0.1@\(node)", in: world)
         try await world.webhook("mutating", "w", client: client)
-        #expect(try await world.ask(.post(maps, map)).status == 500)
-        try await slice("10.1.0.1@n", in: world)
-        try await world.must(.post(maps, map))
+        #expect(try await world.must(.post(maps, map)).warnings.isEmpty)
         #expect(webhooks.reviews.count == 1)
     }
 }

@@ -120,19 +120,21 @@ def test_webhooks_that_do_not_answer_fail_their_requests(kubectl, namespace, web
     kubectl("create", "serviceaccount", "x", "-n", namespace)
 
 
-def test_webhooks_in_simulated_pods_are_left_out(kubectl, namespace, configure):
-    kubectl("create", "deployment", "hook", "--image=hook", "-n", namespace)
+def test_webhooks_in_simulated_pods_are_left_out_while_these_are_ready(kubectl, namespace, configure):
+    # Controllers create ConfigMaps too.
+    eventually(lambda: kubectl("get", "configmap", "kube-root-ca.crt", "-n", namespace))
+    kubectl("create", "deployment", "hook", "--image=hook", "--replicas=0", "-n", namespace)
     kubectl("expose", "deployment", "hook", "--port=443", "-n", namespace)
     configure("Validating", "hook", {"service": {"namespace": namespace, "name": "hook"}})
 
-    def create(name):
-        created = kubectl.run("create", "configmap", name, "-n", namespace)
-        assert created.returncode == 0, created.stderr
-        return created.stderr
+    def create():
+        return kubectl.run("create", "configmap", "a", "--dry-run=server", "-n", namespace)
 
-    assert "are on simulated nodes, which run no containers" in create("at-once")
-    eventually(lambda: kubectl.json("get", "endpoints", "hook", "-n", namespace)["subsets"])
-    assert create("with-endpoints") == ""
+    assert 'no endpoints available for service "hook"' in create().stderr
+    kubectl("scale", "deployment", "hook", "--replicas=1", "-n", namespace)
+    eventually(lambda: create().returncode == 0)
+    for _ in range(2):
+        assert "are on simulated nodes, which run no containers" in create().stderr
 
 
 def test_an_update_without_a_change_is_repeated_only_if_its_object_was_outdated(tmp_path, webhooks, monkeypatch, request):

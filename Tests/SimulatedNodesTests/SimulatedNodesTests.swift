@@ -153,7 +153,9 @@ struct SimulatedNodesTests {
             }
             #expect(api.all(CoreV1.Node.self).isEmpty)
             #expect(api.all(CoordinationV1.Lease.self).isEmpty)
-            _ = try await api.create(CoreV1.Node { $0.metadata.name = "node-1" })
+            var created = CoreV1.Node { $0.metadata.name = "node-1" }
+            created.metadata.annotations[CoreV1.Node.simulatedAnnotation] = "true"
+            _ = try await api.create(created)
             time.advance(by: .seconds(10))
             #expect(await eventually { api.all(CoordinationV1.Lease.self).count == 1 })
             #expect(api.all(CoreV1.Node.self)[0].status.conditions.last?.type == "Ready")
@@ -183,6 +185,7 @@ struct SimulatedNodesTests {
         func phases() -> [String] { api.all(CoreV1.Pod.self).map(\.status.phase) }
         func leases() -> [String] { api.all(CoordinationV1.Lease.self).map(\.metadata.name) }
         var node = CoreV1.Node { $0.metadata.name = "node-1" }
+        node.spec.providerID = "simulated://node-1"
         node.metadata.annotations["simulated.martlet.dev/unreachable"] = "true"
         node = try await api.create(node)
         for name in ["node-1", "node-2"] { _ = try await api.create(pod(name, on: name)) }
@@ -214,7 +217,7 @@ struct SimulatedNodesTests {
         for adopts in [false, true] {
             var shape = NodeTemplate()
             shape.adoptsCreatedNodes = adopts
-            let table = NodeTable(count: 1, shape) { [api] _ in api }
+            let table = NodeTable(count: 1, shape, ownership: NodeOwnership()) { [api] _ in api }
             _ = table.update("added") { node }
             #expect((table["added"] != nil) == (adopts && isAdopted))
             _ = table.update("added") { nil }
@@ -222,11 +225,60 @@ struct SimulatedNodesTests {
         }
     }
 
+    @Test(
+        "never write to another node with their name, or to its pods",
+        arguments: [
+            ("", "", "", false), ("", "v1.36.2", "", false), ("aws:///i-1", "v1.36.2", "containerd://2.1", false),
+            ("", "v1.36.2", "containerd://2.1", true), ("simulated://node-1", "v1.36.2", "containerd://2.1", true),
+        ] as [(String, String, String, Bool)])
+    func foreignNode(providerID: String, version: String, runtime: String, isAnnotated: Bool) async throws {
+        var node = CoreV1.Node { $0.metadata.name = "node-1" }
+        node.metadata.labels[SimulatedDevices.label] = "1"
+        node.metadata.annotations[CoreV1.Node.simulatedAnnotation] = isAnnotated ? "true" : nil
+        node.spec.providerID = providerID
+        node.status.nodeInfo.kubeletVersion = version
+        node.status.nodeInfo.containerRuntimeVersion = runtime
+        node = try await api.create(node)
+        let waiting = try await api.create(pod("a", on: "node-1"))
+        _ = try await api.create(pod("b", on: "node-2"))
+        try await running(2) {
+            #expect(await eventually { api.all(CoreV1.Pod.self).last?.status.phase == "Running" })
+            #expect(await eventually { !api.all(CoordinationV1.Lease.self).isEmpty })
+        }
+        #expect(api.all(CoreV1.Node.self).first == node)
+        #expect(api.all(CoreV1.Pod.self).first == waiting)
+        #expect(api.all(CoordinationV1.Lease.self).map(\.metadata.name) == ["node-2"])
+        #expect(api.all(ResourceV1.ResourceSlice.self).isEmpty)
+    }
+
+    @Test("are tainted beside a real node, whichever came first", arguments: [true, false])
+    func taint(isRealFirst: Bool) async throws {
+        func tainted() -> [String] { api.all(CoreV1.Node.self).filter(\.hasSimulationTaint).map(\.metadata.name) }
+        var real = CoreV1.Node { $0.metadata.name = "real" }
+        real.status.nodeInfo.kubeletVersion = "v1.36.2"
+        var added = CoreV1.Node { $0.metadata.name = "added" }
+        added.metadata.annotations["kwok.x-k8s.io/node"] = "fake"
+        added.status.nodeInfo.kubeletVersion = "fake"
+        for node in [added, CoreV1.Node { $0.metadata.name = "bare" }] + (isRealFirst ? [real] : []) {
+            _ = try await api.create(node)
+        }
+        try await running(2) {
+            #expect(await eventually { api.all(CoordinationV1.Lease.self).count == 3 })
+            #expect(tainted().count == (isRealFirst ? 3 : 0))
+            if !isRealFirst { _ = try await api.create(real) }
+            #expect(await eventually { tainted() == ["added", "node-1", "node-2"] })
+            var freed = try await api.get(CoreV1.Node.self, name: "node-1")
+            freed.spec.taints = []
+            _ = try await api.update(freed)
+            #expect(await eventually { tainted().count == 3 })
+        }
+    }
+
     @Test("give each created node its own pod network")
     func createdNetworks() {
         var shape = NodeTemplate()
         shape.adoptsCreatedNodes = true
-        let table = NodeTable(count: 1_000, shape) { [api] _ in api }
+        let table = NodeTable(count: 1_000, shape, ownership: NodeOwnership()) { [api] _ in api }
         let names: [String] = (1...2_000).map { "node-\($0)" }
         for name in names {
             var node = CoreV1.Node { $0.metadata.name = name }

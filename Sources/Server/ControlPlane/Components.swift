@@ -85,18 +85,20 @@ struct Components: Sendable {
     /// Of the members that ask for simulated nodes, the one that holds a Lease runs the nodes of all.
     private func simulatedNodes(informers: InformerSet?) -> [Service] {
         let logger = Logger(label: "nodes")
-        let run: @Sendable (Int) async -> Void = { count in
+        let run: @Sendable (Int, NodeOwnership) async -> Void = { count, ownership in
             var shape = settings.nodeTemplate
             shape.adoptsCreatedNodes = true
             // Nodes may not read namespaces, and authorizing a node's read of a Secret decodes all its pods.
             await SimulatedNodes(
-                count: count, shape: shape, clients: clients, reader: clients(.server),
+                count: count, shape: shape, clients: clients, administrator: clients(.server), ownership: ownership,
                 watching: informers.map { .through($0) } ?? .together, time: time, logger: logger
             ).run()
         }
         let ownCount = settings.simulatedNodes
-        let hasNodes: Bool = ownCount > 0 || settings.simulatesWithoutNodes || !settings.nodeTemplate.copied.isEmpty
-        guard backend.isShared else { return hasNodes ? [Service(on: .everyMember) { await run(ownCount) }] : [] }
+        let ownership: NodeOwnership = settings.nodeOwnership
+        guard backend.isShared else {
+            return settings.expectsRealNodes ? [] : [Service(on: .everyMember) { await run(ownCount, ownership) }]
+        }
         let client = clients(.server)
         let count = ClusterNodeCount(member: settings.name, count: ownCount, client: client, time: time, logger: logger)
         let recording = Service(on: .everyMember) { await count.record() }
@@ -105,9 +107,13 @@ struct Components: Sendable {
         let leased = LeasedTask(
             client: client, time: time, lease: LeaseSettings(name: ClusterNodeCount.name), holder: settings.name
         ) {
-            await count.follow(run)
+            await count.follow { await run($0, NodeOwnership()) }
         }
-        return [recording, Service(on: .everyMember) { await leased.run() }]
+        // Admission must not depend on which of these members gets a request.
+        let following = Service(on: .everyMember) {
+            await ownership.follow(count, client: client, time: time, logger: logger)
+        }
+        return [recording, following, Service(on: .everyMember) { await leased.run() }]
     }
 
     private var clients: ClientFactory { { [server] in InProcessClient(server: server, as: UserInfo($0)) } }

@@ -7,6 +7,7 @@ import Logging
 import PKI
 import Posix
 import Registry
+import SimulatedNodes
 import Store
 import Transport
 import Webhooks
@@ -22,6 +23,12 @@ extension Registry {
             admission.isIsolated
             ? IsolatedNetwork() : HTTPWebhookClient(egress: settings.clusterEgress, users: settings.webhookUsers)
         admission.webhookClient = webhookClient
+        if !settings.expectsRealNodes {
+            let ownership: NodeOwnership = settings.nodeOwnership
+            admission.simulatesPods = { [count = settings.simulatedNodes, prefix = settings.nodeTemplate.namePrefix] in
+                ownership.simulatesPods(on: $0, count: count, namePrefix: prefix)
+            }
+        }
         let key = tokenKeys.signing
         var environment: Environment = .system(time)
         environment.recipeUse = settings.recipeUse

@@ -50,8 +50,7 @@ public struct CopiedNodes: Sendable {
 
     /// Has a pod keep its status, if a real kubelet has started it.
     public mutating func add(_ pod: CoreV1.Pod) {
-        let isSimulated: Bool = pod.status.containerStatuses.contains { $0.containerID.hasPrefix("simulated://") }
-        guard !isSimulated, pod.status.startTime != nil else { return }
+        guard !pod.hasSimulatedContainers, pod.status.startTime != nil else { return }
         pods[pod.metadata.uid] = PodState(pod)
     }
 
@@ -61,6 +60,12 @@ public struct CopiedNodes: Sendable {
         guard !pods.isEmpty, let copied = pods[pod.metadata.uid] else { return false }
         return copied == PodState(pod) && !pod.metadata.isBeingDeleted
             && !pod.metadata.annotations.keys.contains { $0.hasPrefix(SimulatedPod.annotationPrefix) }
+    }
+}
+
+extension CoreV1.Pod {
+    var hasSimulatedContainers: Bool {
+        status.containerStatuses.contains { $0.containerID.hasPrefix(CoreV1.Node.simulatedScheme) }
     }
 }
 

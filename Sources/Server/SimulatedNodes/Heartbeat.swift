@@ -6,8 +6,16 @@ import Wire
 /// Registers a node, and renews its lease and status.
 ///
 /// It registers the node once, as a kubelet does. A deleted node stays deleted until the simulated node restarts, or
-/// until a client creates the object.
+/// until a client creates the object. A Node that the process does not own is never written.
 struct Heartbeat: Sendable {
+    /// What the heartbeats of a process share.
+    struct Context: Sendable {
+        let shape: NodeTemplate
+        let table: NodeTable
+        /// Adds taints, which a node may not do itself.
+        let administrator: any APIClient
+    }
+
     /// The part of a period after which the node begins it, so that not all nodes write at the same time.
     private let share: Double
     private var isRegistered = false
@@ -24,12 +32,13 @@ struct Heartbeat: Sendable {
     mutating func forgetNode() { node = nil }
 
     mutating func perform(
-        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, now: Timestamp, uptime: Duration
+        _ place: NodeLocation, _ client: any APIClient, _ context: Context, now: Timestamp, uptime: Duration
     ) async throws(APIError) {
+        let shape: NodeTemplate = context.shape
         // After a long silence, the cluster may no longer take the node for ready.
         let wasSilent = renewedAt.map { uptime - $0 > shape.leasePeriod * 1.5 } ?? true
         if node == nil || wasSilent || isReportDue(shape, uptime) {
-            try await report(place, client, shape, now, uptime)
+            try await report(place, client, context, now, uptime)
         }
         try await renew(place, client, shape, now)
         renewedAt = uptime
@@ -43,19 +52,27 @@ struct Heartbeat: Sendable {
 
     /// Reports the status, unless the node has it already and no report is due.
     private mutating func report(
-        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, _ now: Timestamp, _ uptime: Duration
+        _ place: NodeLocation, _ client: any APIClient, _ context: Context, _ now: Timestamp, _ uptime: Duration
     ) async throws(APIError) {
+        let shape: NodeTemplate = context.shape
+        let ownership: NodeOwnership = context.table.ownership
         do throws(APIError) {
             var current = try await client.get(CoreV1.Node.self, name: place.name)
             isRegistered = true
-            if place.isCreated, current.asksForAdoption,
-                current.metadata.annotation(CoreV1.Node.simulatedAnnotation) == nil
-            {
+            if place.isCreated, !ownership.mayAdopt(current) { return forgetNode() }
+            guard context.table.owns(current) else {
+                throw APIError.failure("not simulated, because the cluster has another node with this name")
+            }
+            if ownership.hasRealNodes, !current.hasSimulationTaint {
+                current.spec.taints.append(CoreV1.Node.simulationTaint)
+                current = try await context.administrator.update(current)
+            }
+            if ownership.mayAdopt(current), current.metadata.annotation(CoreV1.Node.simulatedAnnotation) == nil {
                 current.metadata.annotations[CoreV1.Node.simulatedAnnotation] = "true"
                 current = try await client.update(current)
             }
             let failure = NodeFailure(current)
-            guard failure != .unreachable, !place.isCreated || current.asksForAdoption else { return forgetNode() }
+            guard failure != .unreachable else { return forgetNode() }
             if !isReportDue(shape, uptime), place.has(current.status, shape, isFailing: failure != nil) {
                 if reportedAt == nil { reportedAt = uptime - shape.statusPeriod * (1 - share) }
             } else {
@@ -68,7 +85,9 @@ struct Heartbeat: Sendable {
             (node, lease) = (nil, nil)
             guard error.isNotFound else { throw error }
             guard !isRegistered, !place.isCreated else { return }
-            node = try await client.create(place.node(shape, now: now)).metadata.uid
+            var new: CoreV1.Node = place.node(shape, now: now)
+            if ownership.hasRealNodes { new.spec.taints = [CoreV1.Node.simulationTaint] }
+            node = try await client.create(new).metadata.uid
             (isRegistered, reportedAt) = (true, uptime)
         }
     }

@@ -8,7 +8,7 @@ final class NodeTable: Sendable {
     /// What a change of a Node means for the process.
     enum Update {
         case unchanged
-        /// The node is new, or has other properties or another failure.
+        /// The node is new, lacks its taint, or has other properties, another registration or another failure.
         case changed(SimulatedNode)
         /// The node asks to be simulated, but no pod network is left for it.
         case full
@@ -29,16 +29,18 @@ final class NodeTable: Sendable {
 
     /// The nodes that the process starts with have the numbers below this.
     let initialCount: Int
+    let ownership: NodeOwnership
     private let shape: NodeTemplate
     private let clients: ClientFactory
     private let state: Mutex<State>
 
-    init(count: Int, _ shape: NodeTemplate, clients: @escaping ClientFactory) {
+    init(count: Int, _ shape: NodeTemplate, ownership: NodeOwnership, clients: @escaping ClientFactory) {
         var initial = State()
         for place in NodeLocation.all(count: count, shape) {
             initial.set(SimulatedNode(place, client: clients(.node(place.name))), at: place)
         }
         initialCount = initial.byIndex.count
+        self.ownership = ownership
         self.shape = shape
         self.clients = clients
         state = Mutex(initial)
@@ -48,6 +50,13 @@ final class NodeTable: Sendable {
     subscript(name: String) -> SimulatedNode? { state.withLock { $0.byName[name] } }
 
     var initial: [SimulatedNode] { (0..<initialCount).compactMap { self[$0] } }
+    var names: [String] { state.withLock { Array($0.byName.keys) } }
+
+    /// Whether the process may write to a Node that has the name of one of its nodes.
+    func owns(_ node: CoreV1.Node) -> Bool {
+        shape.copied.originals[node.metadata.name] != nil || ownership.isRegistered(node)
+            || shape.adoptsCreatedNodes && ownership.mayAdopt(node)
+    }
 
     /// Adds, changes or removes a node.
     ///
@@ -57,9 +66,9 @@ final class NodeTable: Sendable {
             let object: CoreV1.Node? = newest()
             let known: SimulatedNode? = state.byName[name]
             if let known, !known.place.isCreated {
-                return Self.set(known.place, object, of: known) ? .changed(known) : .unchanged
+                return set(known.place, object, of: known) ? .changed(known) : .unchanged
             }
-            guard shape.adoptsCreatedNodes, let object, object.asksForAdoption else {
+            guard shape.adoptsCreatedNodes, let object, ownership.mayAdopt(object) else {
                 if let known { state.set(nil, at: known.place) }
                 return .unchanged
             }
@@ -67,20 +76,26 @@ final class NodeTable: Sendable {
             let place = NodeLocation(index, shape, created: object)
             let node: SimulatedNode = known ?? SimulatedNode(place, client: clients(.node(name)))
             state.set(node, at: place)
-            return Self.set(place, object, of: node) || known == nil ? .changed(node) : .unchanged
+            return set(place, object, of: node) ? .changed(node) : .unchanged
         }
     }
 
-    /// Returns whether the place or the failure has changed.
-    private static func set(_ place: NodeLocation, _ object: CoreV1.Node?, of node: SimulatedNode) -> Bool {
+    /// Returns whether the node has changed, or lacks its taint.
+    private func set(_ place: NodeLocation, _ object: CoreV1.Node?, of node: SimulatedNode) -> Bool {
+        let registration: SimulatedNode.Registration = object.map { owns($0) ? .own : .foreign } ?? .absent
         let failure: NodeFailure? = object.flatMap { NodeFailure($0) }
+        let lacksTaint: Bool = registration == .own && ownership.hasRealNodes && object?.hasSimulationTaint == false
         return node.state.withLock { state in
-            let hasChanged: Bool = state.place != place || state.failure != failure
+            let isRegistrationNew: Bool = state.registration != registration
+            let isDue: Bool =
+                state.place != place || state.failure != failure || lacksTaint
+                || isRegistrationNew && (registration != .own || place.isCreated)
             state.place = place
+            state.registration = registration
             state.failure = failure
             // The node controller may mark a node as lost just after it has recovered.
-            if hasChanged || object?.isMarkedLost == true { state.isStale = true }
-            return hasChanged
+            if isDue || object?.isMarkedLost == true { state.isStale = true }
+            return isDue || isRegistrationNew
         }
     }
 
@@ -96,16 +111,6 @@ final class NodeTable: Sendable {
 }
 
 extension CoreV1.Node {
-    /// The provider ID with which a simulated node registers.
-    static func simulatedProviderID(_ name: String) -> String { "simulated://\(name)" }
-
-    /// Whether the node asks to be simulated, and does not belong to a process that has registered it.
-    var asksForAdoption: Bool {
-        let own: Bool? = metadata.annotation(Self.simulatedAnnotation).map { $0 == "true" }
-        guard own ?? (metadata.annotation("kwok.x-k8s.io/node") == "fake") else { return false }
-        return spec.providerID != Self.simulatedProviderID(metadata.name)
-    }
-
     /// Whether the node controller has missed the node's heartbeats.
     var isMarkedLost: Bool { status.conditions.contains { $0.reason == "NodeStatusUnknown" } }
 }

@@ -14,7 +14,7 @@ public struct NodeTemplate: Sendable {
     public var zones = 3
     /// Additional labels of each node.
     public var labels: [String: String] = [:]
-    public var kubeletVersion: String = KubernetesVersion.tag + "-martlet"
+    public var kubeletVersion: String = KubernetesVersion.tag + Self.versionSuffix
     /// Write an event when a container starts or stops.
     public var recordsEvents = true
     /// Whether pods that a kubelet would not start wait or fail, unless they or their namespace specify otherwise.
@@ -28,6 +28,7 @@ public struct NodeTemplate: Sendable {
     /// Whether Nodes that clients create are simulated if they ask for it. Only one process of a cluster may do so.
     public var adoptsCreatedNodes = false
 
+    static let versionSuffix: String = "-martlet"
     public static let leaseSecondsUsual = 40
     public static let leaseSecondsRange = 1...86_400
     /// Maximum number of nodes. As many have addresses for themselves and their pods.
@@ -114,7 +115,7 @@ extension NodeLocation {
             $0.metadata.labels = labels(shape)
             $0.metadata.annotations[CoreV1.Node.simulatedAnnotation] = "true"
             $0.metadata.annotations[CoreV1.Node.attachmentAnnotation] = "true"
-            $0.spec.providerID = CoreV1.Node.simulatedProviderID(name)
+            $0.spec.providerID = CoreV1.Node.simulatedScheme + name
             $0.status = status(shape, before: CoreV1.NodeStatus(), now: now)
         }
     }
@@ -227,7 +228,7 @@ extension NodeLocation {
             $0.bootID = name
             $0.kernelVersion = "simulated"
             $0.osImage = "Simulated node of Martlet"
-            $0.containerRuntimeVersion = "simulated://1.0"
+            $0.containerRuntimeVersion = CoreV1.Node.simulatedScheme + "1.0"
             $0.kubeletVersion = shape.kubeletVersion
             $0.operatingSystem = "linux"
             $0.architecture = "amd64"

@@ -3,10 +3,19 @@ import Synchronization
 
 /// What a process knows about one of its nodes.
 final class SimulatedNode: Sendable {
+    /// What the cluster has under the node's name.
+    enum Registration {
+        case absent
+        case own
+        /// The Node belongs to a kubelet or to another program, and so do its pods.
+        case foreign
+    }
+
     struct State {
         /// Its number and name never change.
         var place: NodeLocation
         var pool: AddressPool
+        var registration = Registration.absent
         var failure: NodeFailure?
         /// Nil before the first one.
         var beat: Heartbeat?
@@ -23,4 +32,5 @@ final class SimulatedNode: Sendable {
     }
 
     var place: NodeLocation { state.withLock { $0.place } }
+    var isForeign: Bool { state.withLock { $0.registration == .foreign } }
 }

@@ -26,6 +26,7 @@ public final class SimulatedNodes: Sendable {
 
     private let shape: NodeTemplate
     private let table: NodeTable
+    private let beatContext: Heartbeat.Context
     private let nodes: Informer
     /// The pods: one informer for all nodes, or one for each.
     private let informers: [Informer]
@@ -45,18 +46,22 @@ public final class SimulatedNodes: Sendable {
     /// - Parameters:
     ///   - count: At most ``NodeTemplate/countMax``.
     ///   - clients: Returns a client for each node (`system:node:NAME`) and for ``watcher``.
-    ///   - reader: Reads the namespaces of pods, and the ConfigMaps and Secrets that pods name. By default, the watcher.
+    ///   - administrator: Taints nodes, and reads the namespaces of pods and the ConfigMaps and Secrets that pods name.
+    ///     By default, the watcher.
+    ///   - ownership: Learns of all Nodes from this object.
     public init(
         count: Int, shape: NodeTemplate = NodeTemplate(), clients: @escaping ClientFactory,
-        reader: (any APIClient)? = nil, watching: Watching = .together, time: any TimeSource = SystemTime(),
-        logger: Logger
+        administrator: (any APIClient)? = nil, ownership: NodeOwnership = NodeOwnership(),
+        watching: Watching = .together, time: any TimeSource = SystemTime(), logger: Logger
     ) {
         precondition((0...NodeTemplate.countMax - shape.copied.count).contains(count), "as many nodes have addresses")
         self.shape = shape
-        let table = NodeTable(count: count, shape, clients: clients)
+        let table = NodeTable(count: count, shape, ownership: ownership, clients: clients)
         self.table = table
         self.watching = watching
         let watcher = clients(Self.watcher)
+        let administrator: any APIClient = administrator ?? watcher
+        beatContext = Heartbeat.Context(shape: shape, table: table, administrator: administrator)
         func pods(_ fields: String, _ client: any APIClient) -> Informer {
             Informer(
                 CoreV1.Pod.messageType, selection: Selection(fields: fields), client: client, time: time, logger: logger
@@ -79,35 +84,70 @@ public final class SimulatedNodes: Sendable {
         self.logger = logger
         failures = FailureLog(time: time)
         events = EventRecorder(client: watcher, component: "kubelet", time: time, logger: logger, failures: failures)
-        devices = SimulatedDevices(nodes: nodes, time: time, failures: failures, logger: logger) { table[$0]?.client }
+        devices = SimulatedDevices(nodes: nodes, time: time, failures: failures, logger: logger) { name in
+            guard let node = table[name], !node.isForeign else { return nil }
+            return node.client
+        }
         examiner = PodExaminer(
-            shape: shape, reader: reader ?? watcher, watcher: watcher, time: time, failures: failures, logger: logger)
+            shape: shape, reader: administrator, watcher: watcher, time: time, failures: failures, logger: logger)
         // However long the server was down, a node must be heard within the grace period after its start.
         heartbeats = Workers(time: time, limits: .init(backoffMax: shape.leasePeriod))
         podWork = Workers(time: time, limits: .init(backoffMax: max(.seconds(10), shape.leasePeriod)))
     }
 
     /// Runs the nodes until the task is cancelled. They remain registered.
-    public func run() async {
+    ///
+    /// - Parameter check: Gets the names that other nodes have taken, before anything is written. These nodes are left
+    ///   out, unless it returns a reason to run none.
+    /// - Returns: That reason.
+    @discardableResult
+    public func run(check: @Sendable (_ takenNames: [String]) async -> String? = { _ in nil }) async -> String? {
         let handlers = informers.map { $0.onChange { [self] in notice($0) } }
         let nodeHandler = nodes.onChange { [self] in noticeNode($0) }
+        let refusal: String? = await withDiscardingTaskGroup { (group) -> String? in
+            defer { group.cancelAll() }
+            group.addTask { [self] in await watch() }
+            // A node must know of the real ones before it registers.
+            await nodes.waitUntilSynced()
+            guard nodes.isSynced else { return nil }
+            table.ownership.completeList()
+            if let refusal = await check(table.initial.filter(\.isForeign).map(\.place.name)) { return refusal }
+            await work()
+            return nil
+        }
+        for (informer, handler) in zip(informers, handlers) { informer.remove(handler) }
+        nodes.remove(nodeHandler)
+        return refusal
+    }
+
+    /// Returns the server's message if the nodes may not read what strict mode checks. After any other failure, the
+    /// checks of each pod find that out.
+    public func denialOfChecks() async -> String? {
+        for type in [CoreV1.Secret.messageType, CoreV1.ConfigMap.messageType] {
+            do throws(APIError) {
+                _ = try await beatContext.administrator.get(ResourceAddress(type, namespace: "default", name: "any"))
+            } catch {
+                if error.reason == .forbidden { return error.message }
+            }
+        }
+        return nil
+    }
+
+    private func work() async {
         for index in 0..<table.initialCount { heartbeats.add(index) }
         await withDiscardingTaskGroup { group in
-            group.addTask { [self] in await watch() }
             group.addTask { [events] in await events.run() }
             group.addTask { [examiner] in await examiner.run() }
             group.addTask { [devices] in await devices.run() }
             // At the priority of all other work: nodes that wait for it are lost, which makes more of that work.
             group.addTask { [self] in await heartbeats.run(count: Self.workers) { await self.beat($0) } }
-            // New pods must not get the addresses of pods that are not listed yet, or start on failed nodes.
-            for informer in informers + [nodes] { await informer.waitUntilSynced() }
+            // New pods must not get the addresses of pods that are not listed yet.
+            for informer in informers { await informer.waitUntilSynced() }
             await podWork.run(count: Self.workers, object: { [self] in pods(of: $0.index).object($0.subject) }) {
                 await self.work(on: $0)
             }
             group.cancelAll()
         }
-        for (informer, handler) in zip(informers, handlers) { informer.remove(handler) }
-        nodes.remove(nodeHandler)
     }
 
     private func watch() async {
@@ -154,10 +194,12 @@ public final class SimulatedNodes: Sendable {
         let settled: SettledPod? = settledPods.withLock { $0.removeValue(forKey: podKey) }
         guard let node = table[index] else { return .done }
         let place: NodeLocation = node.place
-        let failure: NodeFailure? = node.state.withLock { $0.failure }
+        let (registration, failure) = node.state.withLock { ($0.registration, $0.failure) }
         guard failure != .unreachable, let pod = pods(of: index).view(CoreV1.Pod.self, key),
             pod.spec.nodeName == place.name
         else { return .done }
+        // A real node may have taken the name of a deleted one, and its pods may be noticed before it.
+        guard registration == .own || registration == .absent && pod.hasSimulatedContainers else { return .done }
         if failure == nil, case .rest(let pause)? = settled?.step(of: pod, now: time.now) {
             return pause.map { .requeue(after: $0) } ?? .done
         }
@@ -282,9 +324,19 @@ public final class SimulatedNodes: Sendable {
     private func noticeNode(_ change: ObjectChange) {
         let old: CoreV1.Node? = change.old.flatMap { CoreV1.Node($0) }
         let new: CoreV1.Node? = change.new.flatMap { CoreV1.Node($0) }
-        if old?.isOrdinary == false || new?.isOrdinary == false { update(change.key) }
+        if shape.copied.originals[change.key.name] == nil, table.ownership.notice(change) {
+            for name in table.names { update(ObjectKey(name: name)) }
+        }
+        update(change.key)
         devices.notice(change)
-        guard let new, table[change.key.name] != nil else { return }
+        guard let new else { return }
+        if shape.adoptsCreatedNodes, new.isSimulated, old?.isSimulated != true, !table.owns(new),
+            table.ownership.isReal(new)
+        {
+            let message = "The node is not simulated, because its status.nodeInfo is that of a real kubelet"
+            events.record(EventNote(.warning, about: .init(to: new.tree), "InvalidAnnotation", message))
+        }
+        guard table[change.key.name] != nil else { return }
         let problems: [PodProblem] = AnnotationChecks.problems(of: new)
         guard !problems.isEmpty, problems != old.map({ AnnotationChecks.problems(of: $0) }) else { return }
         for problem in problems {
@@ -299,7 +351,7 @@ public final class SimulatedNodes: Sendable {
             logger.warning(
                 "\(key.name) is not simulated: create it when there are fewer than \(NodeTable.createdIndexEnd) nodes")
         case .changed(let node):
-            heartbeats.add(node.place.index)
+            if node.state.withLock({ $0.isStale }) { heartbeats.add(node.place.index) }
             let bound: [CoreV1.Pod] = pods(of: node.place.index).views(CoreV1.Pod.self, .node, key.name)
             for pod in bound where !pod.hasEnded {
                 recordAddress(of: pod, node)
@@ -323,7 +375,7 @@ public final class SimulatedNodes: Sendable {
         var beat = known ?? Heartbeat(share: share)
         defer { node.state.withLock { $0.beat = beat } }
         do throws(APIError) {
-            try await beat.perform(place, node.client, shape, now: time.now, uptime: time.uptime)
+            try await beat.perform(place, node.client, beatContext, now: time.now, uptime: time.uptime)
         } catch {
             if !Task.isCancelled, !error.isConflict {
                 failures.warn(place.name, error, logger)
@@ -332,11 +384,6 @@ public final class SimulatedNodes: Sendable {
         }
         return .requeue(after: shape.leasePeriod * (known == nil ? share : 1))
     }
-}
-
-extension CoreV1.Node {
-    /// Whether nothing about the node concerns the ``NodeTable``.
-    fileprivate var isOrdinary: Bool { !asksForAdoption && NodeFailure(self) == nil && !isMarkedLost }
 }
 
 extension APIError {

@@ -19,6 +19,8 @@ public struct MartletNodes: AsyncParsableCommand {
 
                 martlet-nodes --kubeconfig admin.kubeconfig --count 100
 
+            In a cluster with real nodes, they get the taint simulated.martlet.dev/node=true:NoSchedule.
+
             Annotations set how long pods run. Without them, the pods of Jobs and hooks succeed after a second, and \
             other pods run until they are deleted.
 
@@ -67,7 +69,9 @@ public struct MartletNodes: AsyncParsableCommand {
             "Give each node its own connection and the watches of a kubelet, to load the API server as real nodes do."))
     var likeKubelets: Bool = false
 
-    @Flag(help: "Do not start pods that a kubelet would not start, such as pods with a missing Secret.")
+    @Flag(
+        inversion: .prefixedNo,
+        help: "Do not start pods that a kubelet would not start, such as pods with a missing Secret.")
     var simulatedStrict = false
 
     @Option(
@@ -103,9 +107,20 @@ public struct MartletNodes: AsyncParsableCommand {
         let nodes = SimulatedNodes(
             count: count, shape: shape, clients: clients, watching: likeKubelets ? .likeKubelets : .together,
             logger: Logger(label: Self.name) { (label: String) in StreamLogHandler(label: label, stream: LogStream()) })
-        print("running \(count) nodes from \(shape.namePrefix)1 on; Ctrl-C stops them")
-        await nodes.run()
+        let refusal: String? = await nodes.run { [count] (takenNames: [String]) -> String? in
+            if let name = takenNames.first {
+                return "the cluster has another node named \(name): choose another --prefix"
+            }
+            if shape.isStrict, let denial = await nodes.denialOfChecks() {
+                return "--simulated-strict needs permission to get Secrets and ConfigMaps: \(denial)"
+            }
+            print("running \(count) nodes from \(shape.namePrefix)1 on; Ctrl-C stops them")
+            return nil
+        }
         await shared.shutdown()
+        guard let refusal else { return }
+        LogOutput.writeLine(refusal)
+        throw ExitCode.failure
     }
 
     private static let userAgent: String = "kubelet/martlet-nodes"

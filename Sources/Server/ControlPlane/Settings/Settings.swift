@@ -62,6 +62,8 @@ package struct Settings: Sendable {
     /// Whether a server with controllers connects to the nodes' addresses for their resource usage.
     package var readsKubeletMetrics = true
     package var nodeTemplate = NodeTemplate()
+    /// What the simulated nodes know about Nodes, and admission asks.
+    let nodeOwnership = NodeOwnership()
     package var pluginDirectory = PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
     package var runsControllers = true
     /// Whether flow schemas get their status although no controllers run, as from kube-apiserver.

@@ -173,7 +173,6 @@ package final class AdmissionChain: Sendable {
     let metrics = AdmissionMetrics()
     let mutatingWebhooks = WebhookSource<AdmissionregistrationV1.MutatingWebhookConfiguration>()
     let validatingWebhooks = WebhookSource<AdmissionregistrationV1.ValidatingWebhookConfiguration>()
-    let simulatedWebhooks = SimulatedWebhookWarnings()
     let mutatingPolicies = PolicySource<MutatingPolicy>()
     let validatingPolicies = PolicySource<ValidatingPolicy>()
     let defaultTolerations: EditPlan<Void>

@@ -17,9 +17,11 @@ public struct AdmissionSettings: Sendable {
     public internal(set) var imagePolicy: ImagePolicy?
     /// The client for the kubeconfig of ``imagePolicy``. If nil, the plugin ImagePolicyWebhook rejects every pod.
     public var imagePolicyBackend: (any ImagePolicyBackend)?
-    /// Whether to skip a webhook whose pods are all on simulated nodes, with a warning. Such nodes run no containers,
-    /// so the webhook cannot respond.
+    /// Whether to skip a webhook whose ready pods this server simulates, with a warning. They run no containers, so the
+    /// webhook cannot respond.
     public var skipsSimulatedWebhooks = true
+    /// Whether this server simulates the pods of a node; nil if it simulates none.
+    package var simulatesPods: (@Sendable (CoreV1.Node) -> Bool)?
     /// Whether all webhooks, services and nodes count as simulated. Those in a copy of another cluster are not its own.
     public var isIsolated = false
     /// If nil, every call fails.

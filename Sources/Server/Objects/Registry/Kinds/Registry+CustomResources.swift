@@ -34,6 +34,12 @@ extension Registry {
                 operation.body = .tree(tree.relabeled(as: found.type))
             }
         }
+        // Any object may be stored in another version, and its conversion may come from a cache.
+        if let kind = operation.definition?.custom, let webhook = kind.webhook,
+            let warning = ConversionWebhook(registry: self, webhook: webhook).warning(for: kind)
+        {
+            operation.warnings.add(warning)
+        }
         var call: OutgoingCalls.Call?
         var turn: WebhookTurns.Turn?
         defer { extendLifetime((call, turn)) }

@@ -102,7 +102,7 @@ extension AdmissionRequest {
         let route: WebhookPost.Route
         do throws(WebhookFailure) { route = try post.route() } catch { throw .failed(toCall: error) }
         guard case .endpoint(let endpoint, let url) = route else {
-            warnOfSimulated(webhook)
+            operation.warnings.add(post.warning(ofSkipped: "admission webhook \(webhook.name.quoted)"))
             return nil
         }
         let review: [UInt8]
@@ -120,21 +120,6 @@ extension AdmissionRequest {
             throw error.isLocalLimit ? .notAsked(.tooManyCalls(to: server)) : .failed(toCall: error)
         }
         return try AdmissionReviewResponse(answer, uid: uid, version, isMutating: isMutating)
-    }
-
-    /// Adds a warning, unless the user had the same one a short time ago.
-    private func warnOfSimulated(_ webhook: Webhook) {
-        var service: String = webhook.name
-        var text = "the admission webhook \(webhook.name.quoted) is not called: this cluster is a copy"
-        if case .service(let namespace, let name, _, _) = webhook.place {
-            service = "\(namespace)/\(name)"
-            text =
-                "the admission webhooks of service \(service.quoted) are not called: its pods are on simulated nodes, "
-                + "which run no containers"
-        }
-        let isDue = registry.admission.simulatedWebhooks.isDue(
-            operation.caller.name, service: service, now: registry.environment.now())
-        if isDue { operation.warnings.add(text) }
     }
 }
 

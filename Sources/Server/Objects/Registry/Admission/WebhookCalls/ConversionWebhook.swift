@@ -49,13 +49,25 @@ struct ConversionWebhook {
         return converted
     }
 
+    /// Returns the warning for a request if the webhook would be skipped.
+    func warning(for kind: CustomKind) -> String? {
+        let settings: AdmissionSettings = registry.admission.settings
+        guard settings.isIsolated || settings.simulatesPods != nil, kind.types.count > 1 else { return nil }
+        // A conversion reports a route that fails.
+        guard case .simulated? = try? post.route() else { return nil }
+        return post.warning(ofSkipped: "conversion webhook of \(kind.name)")
+    }
+
+    private var post: WebhookPost {
+        let client = webhook.clientConfig ?? ApiextensionsV1.WebhookClientConfig()
+        return WebhookPost(
+            registry: registry, place: Webhook.Place(client), authoritiesPEM: client.authoritiesPEM,
+            timeout: Self.timeout)
+    }
+
     private func call(
         _ objects: [Message], _ type: MessageType, _ version: String
     ) async throws(WebhookFailure) -> [RawJSON]? {
-        let client = webhook.clientConfig ?? ApiextensionsV1.WebhookClientConfig()
-        let post = WebhookPost(
-            registry: registry, place: Webhook.Place(client), authoritiesPEM: client.authoritiesPEM,
-            timeout: Self.timeout)
         let uid = registry.environment.makeUID()
         let apiVersion = "apiextensions.k8s.io/\(version)"
         let review = ApiextensionsV1.ConversionReview {

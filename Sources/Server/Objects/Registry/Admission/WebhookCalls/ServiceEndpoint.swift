@@ -6,7 +6,7 @@ import Wire
 package enum ServiceEndpoint: Equatable {
     /// - Parameter host: An IP address, or the name of a service outside the cluster.
     case address(host: String, port: Int)
-    /// All pods of the service are on simulated nodes, or will be.
+    /// The service has ready pods, and this server simulates them all. In a twin, every service is simulated.
     case simulated
 }
 
@@ -18,9 +18,6 @@ package struct ServiceEndpointError: Error {
 }
 
 extension Registry {
-    /// The number of nodes to check for where a pending pod will run.
-    private static let nodesMax = 100
-
     /// Returns a random ready endpoint of a service, or its external name.
     ///
     /// - Parameter port: The port of the service.
@@ -40,23 +37,16 @@ extension Registry {
             guard let served = service.spec.ports.first(where: { $0.port == port }) else {
                 throw .failure("no service port \(port) found for service \(name.quoted)")
             }
-            let ready = try readyEndpoints(of: service, port: served.name)
-            let skips = admission.settings.skipsSimulatedWebhooks
-            var real = ready
-            if skips {
-                real = []
-                for endpoint in ready where try !isSimulated(node: endpoint.node) {
-                    real.append(endpoint)
-                }
+            var real: [ReadyEndpoint] = []
+            var simulated: [ReadyEndpoint] = []
+            for endpoint in try readyEndpoints(of: service, port: served.name) {
+                if try simulatesPods(on: endpoint.node) { simulated.append(endpoint) } else { real.append(endpoint) }
             }
             if !real.isEmpty {
                 let drawn = real[Int(environment.random() % UInt64(real.count))]
                 return .address(host: drawn.host, port: drawn.port)
             }
-            if skips {
-                if !ready.isEmpty { return .simulated }
-                if try isToBeSimulated(service) { return .simulated }
-            }
+            for endpoint in simulated where try hasReadyPod(endpoint, in: namespace) { return .simulated }
             throw .failure("no endpoints available for service \(name.quoted)")
         } catch {
             throw ServiceEndpointError(message: error.message)
@@ -67,6 +57,7 @@ extension Registry {
         let host: String
         let port: Int
         let node: String?
+        let pod: String?
     }
 
     private func readyEndpoints(
@@ -80,12 +71,14 @@ extension Registry {
             guard let port = slice.ports.first(where: { ($0.name ?? "") == name })?.port else { return }
             for endpoint in slice.endpoints where endpoint.conditions.ready != false {
                 guard let host = endpoint.addresses.first else { continue }
-                found.append(ReadyEndpoint(host: host, port: port, node: endpoint.nodeName))
+                found.append(
+                    ReadyEndpoint(host: host, port: port, node: endpoint.nodeName, pod: endpoint.targetRef?.name))
             }
         }
         return found
     }
 
+    /// Whether a node says that it has no kubelet to connect to. Any node can say so.
     package func isSimulated(node name: String?) throws(APIError) -> Bool {
         if admission.settings.isIsolated { return true }
         guard let name, !name.isEmpty, let node: CoreV1.Node = try find(namespace: nil, name: name)
@@ -93,34 +86,27 @@ extension Registry {
         return node.isSimulated
     }
 
-    /// Whether a service without endpoints selects only pods on simulated nodes, or pending pods in a cluster with only
-    /// simulated nodes.
-    private func isToBeSimulated(_ service: CoreV1.Service) throws(APIError) -> Bool {
-        guard !service.spec.selector.isEmpty else { return false }
-        var nodes: Set<String> = []
-        try forEach(
-            CoreV1.Pod.self, in: service.metadata.namespace,
-            labels: LabelSelector(service.spec.selector).description
-        ) { pod in nodes.insert(pod.spec.nodeName) }
-        if nodes.isEmpty || nodes.contains("") {
-            var kinds: Set<Bool> = []
-            try forEach(CoreV1.Node.self, countMax: Self.nodesMax) { kinds.insert($0.isSimulated) }
-            guard kinds == [true] else { return false }
-        }
-        for node in nodes where !node.isEmpty {
-            guard try isSimulated(node: node) else { return false }
-        }
-        return true
+    private func simulatesPods(on name: String?) throws(APIError) -> Bool {
+        guard admission.settings.skipsSimulatedWebhooks, let simulatesPods = admission.settings.simulatesPods,
+            let name, !name.isEmpty, let node: CoreV1.Node = try find(namespace: nil, name: name)
+        else { return false }
+        return simulatesPods(node)
+    }
+
+    /// Clients can write EndpointSlices, and a service can publish pods that are not ready.
+    private func hasReadyPod(_ endpoint: ReadyEndpoint, in namespace: String) throws(APIError) -> Bool {
+        guard let name = endpoint.pod, !name.isEmpty, let pod: CoreV1.Pod = try find(namespace: namespace, name: name)
+        else { return false }
+        return pod.isReady && pod.spec.nodeName == endpoint.node && pod.status.podIP == endpoint.host
     }
 
     package func forEach<Kind: MessageView>(
-        _ kind: Kind.Type, in namespace: String? = nil, labels: String = "", countMax: Int = 0,
+        _ kind: Kind.Type, in namespace: String? = nil, labels: String = "",
         where isWanted: (EncodedObject) -> Bool = { _ in true }, _ body: (Kind) -> Void
     ) throws(APIError) {
         var listing = Operation(
             caller: .system, verb: .list, of: Kind.messageType, namespace: namespace)
         listing.list.labelSelector = labels
-        listing.list.limit = countMax
         try list(listing).forEachObject { object throws(APIError) in
             if isWanted(object) { body(Kind(unchecked: try object.tree())) }
         }

@@ -56,6 +56,15 @@ struct WebhookPost {
         }
     }
 
+    /// The warning for each response for which the route is ``Route/simulated``.
+    func warning(ofSkipped webhook: String) -> String {
+        guard !registry.admission.settings.isIsolated, case .service(let namespace, let name, _, _) = place else {
+            return "the \(webhook) is not called: this cluster is a copy"
+        }
+        return "the \(webhook) is not called: the pods of service \("\(namespace)/\(name)".quoted) are on simulated "
+            + "nodes, which run no containers"
+    }
+
     private func endpoint(
         host: String, port: Int, name: String, authority: String, _ path: String, allowsProxy: Bool = false
     ) -> Route {
