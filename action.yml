@@ -18,8 +18,8 @@ inputs:
     description: The number of simulated nodes.
     default: "3"
   strict:
-    description: Whether pods that a kubelet would not start stay pending.
-    default: "false"
+    description: Whether pods that a kubelet would not start stay pending. By default they do, except in a twin.
+    default: ""
   apply:
     description: Files and directories with manifests to apply, one per line.
   flags:

@@ -52,7 +52,10 @@ validate() {
 
 start() {
     local words=(--simulated-nodes "$INPUT_NODES") path flags server kubeconfig
-    [ "$INPUT_STRICT" = false ] || words+=(--simulated-strict)
+    case $INPUT_STRICT in
+    true) words+=(--simulated-strict) ;;
+    false) words+=(--no-simulated-strict) ;;
+    esac
     while read -r path; do
         [ -z "$path" ] || words+=(--apply "$path")
     done <<<"${INPUT_APPLY:-}"
@@ -69,13 +72,13 @@ start() {
         sleep 0.05
     done
     cat "$work/log"
-    kubeconfig=$(sed -n 's/^export KUBECONFIG=//p' "$work/output")
+    kubeconfig=$(sed -n 's/^ready [^ ]* kubeconfig=\(.*\) after .*/\1/p' "$work/output")
     printf 'KUBECONFIG=%s\n' "$kubeconfig" >>"$GITHUB_ENV"
     printf 'kubeconfig=%s\nlog=%s\npid=%s\n' "$kubeconfig" "$work/log" "$server" >>"$GITHUB_OUTPUT"
 }
 
 check_boolean start "$INPUT_START"
-check_boolean strict "$INPUT_STRICT"
+check_boolean strict "${INPUT_STRICT:-true}"
 [ "$(uname -s)" = Linux ] || fail "Martlet needs a Linux runner, such as ubuntu-24.04"
 work=$(mktemp -d "$RUNNER_TEMP/martlet.XXXXXX")
 fetch_archive

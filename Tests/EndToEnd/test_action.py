@@ -81,6 +81,19 @@ def test_the_cluster_outlives_the_step(job, archive):
     assert kubectl("get", "nodes", "-o", "jsonpath={..allocatable.cpu}") == "64 64"
 
 
+@pytest.mark.parametrize("inputs, state", [
+    ({}, "waiting.reason}=CreateContainerConfigError"), ({"strict": "false"}, "running.startedAt}")])
+def test_the_cluster_is_strict_by_default(job, archive, tmp_path, inputs, state):
+    (tmp_path / "pod.yaml").write_text(
+        "{apiVersion: v1, kind: Pod, metadata: {name: a}, "
+        "spec: {containers: [{name: a, image: a, envFrom: [{secretRef: {name: missing}}]}]}}")
+    done = job.use_action(archive=archive, apply=tmp_path / "pod.yaml", **inputs)
+    assert done.returncode == 0, done.stdout + done.stderr
+    subprocess.run(
+        [kubectl_program(), "wait", "pod/a", "--for=jsonpath={.status.containerStatuses[0].state." + state,
+         KUBECTL_TIMEOUT], env={**job.read("GITHUB_ENV"), "HOME": job.directory}, check=True)
+
+
 def test_the_release_of_the_tag_is_installed(job, archive, tmp_path):
     tag = "v" + archive.name.split("-")[1]
     release = tmp_path / "site/owner/martlet/releases/download" / tag

@@ -123,6 +123,7 @@ def test_the_flag_makes_all_pods_strict(tmp_path):
     create(kubectl, "default", "web", {"volumeMounts": [{"name": "v", "mountPath": "/v"}]},
            volumes=[{"name": "v", "configMap": {"name": "settings"}}])
     message = 'MountVolume.SetUp failed for volume "v" : configmap "settings" not found'
+    message += " (--no-simulated-strict runs such pods anyway)"
     eventually(lambda: ("FailedMount", message, 1) in warnings(kubectl, "default", "web"))
     wait_for(kubectl, "default", "web", "Pending ContainerCreating")
     kubectl("create", "configmap", "settings")

@@ -89,9 +89,10 @@ def test_faults_are_counted_and_shown_and_must_match_a_client(pytester):
     result.stdout.fnmatch_lines(["*test_it?False?: settle: Not checked: Pod (--ignore)"])
 
 
-def test_strict_mode_and_flags(tmp_path):
+@pytest.mark.parametrize("settings, state", [({}, "CreateContainerConfigError"), ({"strict": False}, "running")])
+def test_strict_mode_and_flags(tmp_path, settings, state):
     (tmp_path / "pod.yaml").write_text(POD)
-    with martlet.Cluster(nodes=1, strict=True, flags=["--node-cpu", "16"]) as cluster:
+    with martlet.Cluster(nodes=1, flags=["--node-cpu", "16"], **settings) as cluster:
         cluster.apply(tmp_path / "pod.yaml", namespace="kube-public")
         client = cluster.bulk()
         assert client.read(Selection("v1", "nodes")).objects[0]["status"]["allocatable"]["cpu"] == "16"
@@ -99,11 +100,11 @@ def test_strict_mode_and_flags(tmp_path):
             pod = event.objects[0] if isinstance(event, Snapshot) else event.object
             if statuses := pod["status"].get("containerStatuses"):
                 break
-        assert statuses[0]["state"]["waiting"]["reason"] == "CreateContainerConfigError"
+        assert state in str(statuses[0]["state"])
     assert not cluster.kubeconfig.parent.exists()
 
 
-@pytest.mark.martlet(nodes=12, strict=True, apply=martlet.DEMO)
+@pytest.mark.martlet(nodes=12, apply=martlet.DEMO)
 def test_the_demo_runs_in_strict_mode(martlet_cluster):
     deployments = {}
     for event in martlet_cluster.bulk().follow(Selection("apps/v1", "deployments"), timeout=120):

@@ -13,8 +13,10 @@ struct SimulatedNodeFlags: ParsableArguments {
     @Flag(
         help: ArgumentHelp(
             "Simulated nodes do not start pods that a kubelet would not start, such as pods with a missing Secret."
-                + " Without this flag, such pods only get a Warning event."))
+                + " The default of martlet dev without --from."))
     var simulatedStrict = false
+    @Flag(help: "Simulated nodes start such pods, which only get a Warning event.")
+    var noSimulatedStrict = false
     @Option(
         help: ArgumentHelp(
             "Run time of pods on simulated nodes whose restart policy is Never or OnFailure, unless they or their"
@@ -89,6 +91,9 @@ struct SimulatedNodeFlags: ParsableArguments {
     /// The size and the labels of the nodes.
     private func shape(count: Int) throws(SettingError) -> NodeTemplate {
         var template = NodeTemplate()
+        if simulatedStrict, noSimulatedStrict {
+            throw SettingError("--simulated-strict", "cannot be used with --no-simulated-strict")
+        }
         template.isStrict = simulatedStrict
         if let text = simulatedRunDuration {
             template.runDuration = try Duration(flag: "--simulated-run-duration", text, example: "5s")

@@ -2,7 +2,7 @@
 
     import martlet
 
-    with martlet.Cluster(apply=["deploy/"], strict=True) as cluster:
+    with martlet.Cluster(apply=["deploy/"]) as cluster:
         print(cluster.kubeconfig)
 
 pytest finds the fixtures `martlet_cluster` and `martlet_module_cluster` without an import.

@@ -35,7 +35,7 @@ class Cluster:
 
     Args:
         nodes: The number of simulated nodes.
-        strict: Whether pods that a kubelet would not start stay pending.
+        strict: Whether pods that a kubelet would not start stay pending. By default they do, except in a twin.
         apply: Files and directories with manifests.
         faults: Clients whose user name or User-Agent begins with this get API faults, which `log` lists.
             `stop` fails if there was no such client.
@@ -47,12 +47,14 @@ class Cluster:
     #: The administrator's kubeconfig file.
     kubeconfig: Path
 
-    def __init__(self, *, nodes: int = 3, strict: bool = False, apply: FilePath | Iterable[FilePath] = (),
+    def __init__(self, *, nodes: int = 3, strict: bool | None = None, apply: FilePath | Iterable[FilePath] = (),
                  faults: str | None = None, fault_seed: int | None = None, flags: Iterable[str] = (),
                  timeout: float = 120) -> None:
         if isinstance(flags, str):
             raise TypeError(f"flags takes a list of arguments, such as {flags.split()!r}")
-        words = [f"--simulated-nodes={nodes}", *(["--simulated-strict"] if strict else []), *flags]
+        words = [f"--simulated-nodes={nodes}", *flags]
+        if strict is not None:
+            words.append("--simulated-strict" if strict else "--no-simulated-strict")
         words += [f"--apply={os.path.abspath(path)}" for path in as_paths(apply)]
         words += [f"--{name}={value}" for name, value in (("faults", faults), ("fault-seed", fault_seed))
                   if value is not None]

@@ -18,9 +18,9 @@ struct Dev: AsyncParsableCommand, ServingCommand {
 
                 martlet dev -- pytest tests
 
-            --apply loads manifests first. With --simulated-strict, pods that a kubelet would not start stay pending:
+            --apply loads manifests first. Pods that a kubelet would not start stay pending:
 
-                martlet dev --simulated-strict --apply deploy/ -- \\
+                martlet dev --apply deploy/ -- \\
                     kubectl rollout status deployment/web --timeout 30s
 
             --faults tests how a controller copes with an API server that fails:
@@ -99,6 +99,10 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         if !source.from.isEmpty { try Twin.check(try settings("/")) }
         guard let twin = try await source.read(addedNodeCount: addedNodeCount) else { return nil }
         for line in [twin.summary] + twin.notes { LogOutput.writeLine(line) }
+        if flags.nodes.simulatedStrict, twin.lacksSecrets {
+            throw CommandError(
+                "--simulated-strict needs the Secrets of \(twin.source): use a kubeconfig that can list them")
+        }
         return twin
     }
 
@@ -144,6 +148,8 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         var settings = try Settings(serve)
         settings.log.isQuiet = true
         settings.simulatesWithoutNodes = source.from.isEmpty
+        // A twin's Secrets have no values, and may be missing.
+        if source.from.isEmpty, !flags.nodes.noSimulatedStrict { settings.nodeTemplate.isStrict = true }
         return settings
     }
 
@@ -167,8 +173,8 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         _ plane: ControlPlane, _ signals: SignalRelay, _ inherited: Set<Int32>, since started: ContinuousClock.Instant
     ) async throws -> Int32 {
         guard !command.isEmpty else {
-            LogOutput.writeLines(
-                "\(plane.readyLine(since: started))\nexport KUBECONFIG=\(plane.adminKubeconfig)", to: STDOUT_FILENO)
+            let path: String = plane.adminKubeconfig.quotedForShell
+            LogOutput.writeLines("\(plane.readyLine(since: started))\nexport KUBECONFIG=\(path)", to: STDOUT_FILENO)
             _ = await signals.next()
             return 0
         }

@@ -19,15 +19,18 @@ enum SharedFlags {
                 isOwnValue = !word.contains("=")
                 continue
             }
-            shared.append(quoted(word))
+            shared.append(word.quotedForShell)
         }
         return shared.joined(separator: " ")
     }
+}
 
-    private static func quoted(_ word: String) -> String {
+extension String {
+    /// The text as one word of a shell command, in quotes if it needs them.
+    package var quotedForShell: String {
         let isPlain =
-            !word.isEmpty
-            && word.utf8.allSatisfy { byte in
+            !isEmpty
+            && utf8.allSatisfy { byte in
                 switch byte {
                 case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
                     UInt8(ascii: "0")...UInt8(ascii: "9"):
@@ -36,6 +39,6 @@ enum SharedFlags {
                 }
             }
         return isPlain
-            ? word : "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
+            ? self : "'" + split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
     }
 }

@@ -57,6 +57,7 @@ final class PodExaminer: Sendable {
             problems = [PodProblem(exceeding: limit, pod)]
         }
         var isStrict = false
+        var isStrictByFlag = false
         if problems.contains(where: { $0.effect != .eventOnly }) {
             var setting = Self.strictSetting(pod.metadata)
             let name = pod.metadata.namespace
@@ -65,8 +66,11 @@ final class PodExaminer: Sendable {
                 problems += AnnotationChecks.problems(of: namespace)
             }
             isStrict = setting ?? shape.isStrict
+            isStrictByFlag = isStrict && setting == nil
         }
-        report(problems + AnnotationChecks.problems(of: pod), of: pod, pods)
+        if !isStrict { problems.removeAll { $0.reason == PodProblem.uncheckedReason } }
+        let told: [PodProblem] = isStrictByFlag ? problems.map(\.namingFlag) : problems
+        report(told + AnnotationChecks.problems(of: pod), of: pod, pods)
         return Result(lacksVolumes: claims.lacksVolumes, problems: isStrict ? problems : [])
     }
 
@@ -107,8 +111,9 @@ final class PodExaminer: Sendable {
     private func startProblems(_ pod: CoreV1.Pod) async throws(APIError) -> [PodProblem] {
         let namespace = pod.metadata.namespace
         var sources = PodSources()
+        var unchecked: [PodProblem] = []
         while true {
-            let problems = StartChecks(pod: pod).problems(&sources)
+            let problems = StartChecks(pod: pod).problems(&sources) + unchecked
             if sources.wanted.isEmpty || !Budget.spend() { return problems }
             for reference in sources.wanted {
                 let content: PodSources.Content
@@ -122,6 +127,7 @@ final class PodExaminer: Sendable {
                 }
                 guard Budget.spend(bytes: content.byteCount) else { return problems }
                 sources.record(content, of: reference)
+                if case .unknown = content { unchecked.append(PodProblem(unreadable: reference)) }
             }
         }
     }
@@ -140,7 +146,7 @@ final class PodExaminer: Sendable {
         }
     }
 
-    /// martlet-nodes may run as a user who cannot read Secrets. That is logged, and the pods start without the check.
+    /// martlet-nodes may run as a user who cannot read Secrets. That is logged, and only strict pods wait.
     private func read<Kind: MessageView>(
         _ kind: Kind.Type, _ namespace: String?, _ name: String, _ client: any APIClient
     ) async throws(APIError) -> Reading<Kind> {

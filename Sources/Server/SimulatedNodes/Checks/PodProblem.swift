@@ -1,4 +1,5 @@
 import APIClient
+import APIErrors
 import Kubernetes
 import Wire
 
@@ -33,6 +34,23 @@ struct PodProblem: Hashable, Sendable {
 }
 
 extension PodProblem {
+    static let uncheckedReason: String = "FailedCheck"
+
+    /// The problem of a strict pod that names an object which the node may not read.
+    init(unreadable reference: PodSources.Reference) {
+        self.init(
+            effect: .holdsPod, reason: Self.uncheckedReason,
+            message: "Strict mode cannot check the pod: allow the user of martlet-nodes to get the "
+                + "\(reference.kind.rawValue) \(reference.name.quoted)")
+    }
+
+    /// The problem with the flag that makes simulated nodes ignore it.
+    var namingFlag: PodProblem {
+        guard effect != .eventOnly else { return self }
+        let text: String = "\(message) (--no-simulated-strict runs such pods anyway)"
+        return PodProblem(effect: effect, reason: reason, message: text, container: container)
+    }
+
     /// Replaces the problems of a pod whose checks did not finish.
     init(exceeding limit: Budget.Exceeded, _ pod: CoreV1.Pod) {
         self.init(

@@ -58,6 +58,7 @@ extension Twin {
             }
             for item in items { try add(item.tree()) }
         } catch let error as APIError where type !== CoreV1.Node.messageType && type !== CoreV1.Pod.messageType {
+            if type === CoreV1.Secret.messageType { lacksSecrets = true }
             if error.code == 403 { return forbidden.append(name) }
             guard type.isCustom || Self.concernsOneResource(error) else { throw error }
             let qualified: String = type.group.isEmpty ? name : "\(name).\(type.group)"

@@ -22,6 +22,8 @@ struct Twin {
     let source: String
     /// How the twin differs from its source.
     var notes: [String] = []
+    /// Whether the source has failed to list its Secrets.
+    var lacksSecrets = false
     private(set) var nodes = CopiedNodes()
     /// By the qualified kind that they define.
     private(set) var definitions: [String: ApiextensionsV1.CustomResourceDefinition] = [:]
