@@ -22,7 +22,7 @@ struct SimulatedNodesTests {
         let task = Task { await nodes.run() }
         try await body()
         task.cancel()
-        await task.value
+        _ = await task.value
     }
 
     func pod(_ name: String, on node: String) -> CoreV1.Pod {
