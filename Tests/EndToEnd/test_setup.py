@@ -568,7 +568,10 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     check_volume(machine, starts=1)
     assert network_findings(machine) == []
     policy = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: closed}, spec: {}}"
-    kubectl(machine, "create", "-f", "-", stdin=policy)
+    done = machine.run("kubectl", "--kubeconfig", KUBECONFIG, "create", "-f", "-", stdin=policy)
+    assert done.returncode == 1 and "does not enforce NetworkPolicies" in done.stderr, done
+    kubectl(machine, "delete", "validatingadmissionpolicybinding", "martlet-network-policies")
+    eventually(lambda: kubectl(machine, "create", "-f", "-", stdin=policy))
     assert network_findings(machine) == [
         "the pod network of martlet setup does not enforce NetworkPolicies: default/closed"
     ]
@@ -604,6 +607,8 @@ def test_a_machine_from_setup_to_removal(machine, second, subnet):
     machine("systemctl", "start", "systemd-resolved")
     check_resolver(machine, "/run/systemd/resolve/resolv.conf")
     check_patch_release(machine)
+    # Setup has run again, and the rule stays lifted.
+    assert field(machine, ".items", "validatingadmissionpolicybindings") == "[]"
     check_changed_ranges(machine)
 
     own_files = [machine.root / "etc/kubernetes" / name for name in ("notes.txt", "manifests/own.yaml")]

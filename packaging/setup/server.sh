@@ -71,6 +71,14 @@ add_storage_class() {
     put "$kept/storage-class" <<<"$cluster"
 }
 
+# Adds the rule once, so that a lifted one stays lifted, and not after a network plugin has taken over.
+reject_network_policies() {
+    local path found
+    for path in /etc/cni/net.d/*.{conf,conflist,json}; do [[ ! $path < $cni_file ]] || return 0; done
+    found=$(kubectl get validatingadmissionpolicy martlet-network-policies --ignore-not-found -o name)
+    [ -n "$found" ] || quietly kubectl apply -f "$share/network-policy-rule.yaml"
+}
+
 join_own_cluster() {
     local command words
     # kubeadm rejects the name of a node that is ready.
@@ -187,6 +195,7 @@ install_cluster() {
     install_binaries
     start_server
     quietly kubectl apply -f "$share/nodes.yaml"
+    reject_network_policies
     start_containerd
     prepare_kubelet
     if [ "$(recall "$changes/joined")" = "$cluster" ]; then start_service kubelet; else join_own_cluster; fi
