@@ -30,7 +30,8 @@ class Account:
         # The user who runs the tests has this machine's settings for pip.
         subprocess.run([sys.executable, "-m", "pip", "--python", PYTHON, "download", "--quiet", "--dest",
                         home / "dependencies", "--constraint", ROOT / "Tests/EndToEnd/requirements.txt",
-                        wheel, "kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv==0.13.15"], check=True)
+                        wheel, "kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv==0.13.15",
+                        "kr8s==0.20.15"], check=True)
         (home / "dependencies" / wheel.name).unlink()
         shutil.copytree(ROOT / "Tests/Wheel", home / "tests")
         for cases in ("retries.txt", "prerequisites.txt"):
@@ -67,7 +68,7 @@ def user():
         account.install(account.wheel)
         # The wheel names all that it needs.
         account("python", "-c", "import martlet.bulk")
-        account.install("kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv")
+        account.install("kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv", "kr8s")
         yield account
 
 

@@ -115,6 +115,34 @@ def test_a_server_behind_a_proxy_is_recognized_by_its_name(pytester, monkeypatch
     pytester.runpytest_subprocess().assert_outcomes(passed=1)
 
 
+def test_kr8s_follows_the_fixtures(pytester):
+    pytester.makepyfile("""
+        import asyncio, kr8s, kr8s.asyncio, pytest
+
+        pytestmark = pytest.mark.martlet(nodes=1)
+        # kr8s caches a client for as long as anything refers to it.
+        kept = []
+
+        async def names():
+            return [node.name async for node in kr8s.asyncio.get("nodes")]
+
+        def check(count):
+            kept.append(kr8s.api())
+            assert len(list(kr8s.get("nodes"))) == len(asyncio.run(names())) == count
+
+        def test_module(martlet_module_cluster):
+            check(1)
+
+        @pytest.mark.parametrize("count", [pytest.param(n, marks=pytest.mark.martlet(nodes=n)) for n in (2, 3)])
+        def test_own(martlet_cluster, count):
+            check(count)
+
+        def test_module_again(martlet_module_cluster):
+            check(1)
+    """)
+    pytester.runpytest_subprocess().assert_outcomes(passed=4)
+
+
 def test_the_setting_isolates_imports(pytester, monkeypatch, own):
     monkeypatch.setenv("KUBECONFIG", str(own.kubeconfig))
     pytester.makeconftest(CONFTEST)

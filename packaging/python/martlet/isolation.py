@@ -63,6 +63,9 @@ class Isolation:
         self._redirect_constants({os.environ.get("KUBECONFIG", "")} - {"", os.devnull, str(self._kubeconfig)})
         self._kubeconfig.write_bytes(self._clusters[-1].read_bytes() if self._clusters else self._placeholder)
         self._patch.setenv("KUBECONFIG", str(self._clusters[-1] if self._clusters else self._kubeconfig))
+        # kr8s would return the client that it has cached for the previous cluster.
+        if api := getattr(sys.modules.get("kr8s"), "Api", None):
+            getattr(api, "_instances", {}).clear()
 
     def _link_home(self) -> None:
         """Many programs ignore KUBECONFIG, so the run gets a home directory with everything but ~/.kube."""
