@@ -187,15 +187,15 @@ def test_what_a_killed_one_has_left_is_removed_by_the_next(environment):
 def test_the_context_is_merged_for_as_long_as_it_runs(environment, kubectl, tmp_path):
     file = tmp_path / ".kube/config"
     file.parent.mkdir()
-    before = subprocess.run([kubectl, "config", "set-cluster", "work", "--server=https://10.0.0.1"],
+    before = subprocess.run([kubectl, "config", "set-cluster", "martlet", "--server=https://10.0.0.1"],
                             env=environment, check=True) and yaml.safe_load(file.read_text())
     process, url, _ = start(environment, "--merge-kubeconfig")
     nodes = subprocess.run([kubectl, "get", "nodes", "-o", "name"], env=environment, capture_output=True, text=True)
     assert nodes.stdout == "node/node-1\nnode/node-2\nnode/node-3\n", nodes.stderr
     during = yaml.safe_load(file.read_text())
-    assert during["current-context"] == "martlet"
+    assert during["current-context"].startswith("martlet-dev-")
     assert {cluster["name"]: cluster["cluster"]["server"] for cluster in during["clusters"]} == {
-        "martlet": url, "work": "https://10.0.0.1"}
+        during["current-context"]: url, "martlet": "https://10.0.0.1"}
     process.terminate()
     assert process.wait(PATIENCE_SECONDS) == 0
     after = yaml.safe_load(file.read_text())

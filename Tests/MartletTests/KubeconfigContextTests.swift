@@ -14,27 +14,26 @@ struct KubeconfigContextTests {
                     users: [{name: admin, user: {client-key-data: a2V5}}]
                     contexts: [{name: martlet, context: {cluster: martlet, user: admin}}]
                     current-context: martlet
-                    """.utf8)))
+                    """.utf8)), suffix: UInt64(port))
     }
 
-    /// A file of a user who has another cluster, whose administrator is called as ours.
-    private static func file(current: String, port: Int? = nil) throws -> Value {
-        let own = port.map { port in
-            [
-                "{name: martlet, cluster: {server: 'https://127.0.0.1:\(port)'}}",
-                "{name: martlet, user: {client-key-data: a2V5}}",
-                "{name: martlet, context: {cluster: martlet, user: martlet}}",
-            ].map { ", \($0)" }
+    /// A file with a real Martlet cluster, and with those of `martlet dev` at these ports.
+    private static func file(current: String, ports: [Int] = []) throws -> Value {
+        func own(_ fields: (_ name: String, _ port: Int) -> String) -> String {
+            ports.map { ", {name: martlet-dev-\($0), \(fields("martlet-dev-\($0)", $0))}" }.joined()
         }
+        let clusters: String = own { _, port in "cluster: {server: 'https://127.0.0.1:\(port)'}" }
+        let users: String = own { _, _ in "user: {client-key-data: a2V5}" }
+        let contexts: String = own { name, _ in "context: {cluster: \(name), user: \(name)}" }
         return try Value(
             yaml: Array(
                 """
                 apiVersion: v1
                 kind: Config
                 preferences: {colors: true}
-                clusters: [{name: work, cluster: {server: 'https://10.0.0.1', extensions: [{name: x}]}}\(own?[0] ?? "")]
-                users: [{name: admin, user: {token: abc}}\(own?[1] ?? "")]
-                contexts: [{name: work, context: {cluster: work, user: admin}}\(own?[2] ?? "")]
+                clusters: [{name: martlet, cluster: {server: 'https://10.0.0.1', extensions: [{name: x}]}}\(clusters)]
+                users: [{name: admin, user: {token: abc}}, {name: martlet, user: {token: def}}\(users)]
+                contexts: [{name: martlet, context: {cluster: martlet, user: admin}}\(contexts)]
                 current-context: \(current)
                 """.utf8))
     }
@@ -42,9 +41,9 @@ struct KubeconfigContextTests {
     @Test("is added beside others, and taken out again")
     func beside() throws {
         let context = try Self.context(port: 1)
-        let original = try Self.file(current: "work")
+        let original = try Self.file(current: "martlet")
         let changed = context.added(to: original)
-        #expect(try changed == Self.file(current: "martlet", port: 1))
+        #expect(try changed == Self.file(current: "martlet-dev-1", ports: [1]))
         #expect(context.removed(from: changed, original: original) == original)
     }
 
@@ -58,22 +57,29 @@ struct KubeconfigContextTests {
     @Test("keeps the current context that the user has chosen since")
     func chosen() throws {
         let context = try Self.context(port: 1)
-        let changed = try Self.file(current: "other", port: 1)
-        #expect(try context.removed(from: changed, original: Self.file(current: "work")) == Self.file(current: "other"))
+        let changed = try Self.file(current: "other", ports: [1])
+        #expect(
+            try context.removed(from: changed, original: Self.file(current: "martlet")) == Self.file(current: "other"))
     }
 
-    @Test("replaces that of a control plane that was killed")
-    func replaced() throws {
-        let context = try Self.context(port: 2)
-        let original = try Self.file(current: "martlet", port: 1)
-        let changed = context.added(to: original)
-        #expect(try changed == Self.file(current: "martlet", port: 2))
-        #expect(try context.removed(from: changed, original: original) == Self.file(current: "''"))
+    @Test("leaves that of another control plane alone, whichever ends first")
+    func overlapping() throws {
+        let first = try Self.context(port: 1)
+        let second = try Self.context(port: 2)
+        let original = try Self.file(current: "martlet")
+        let withFirst = first.added(to: original)
+        let withBoth = second.added(to: withFirst)
+        #expect(try withBoth == Self.file(current: "martlet-dev-2", ports: [1, 2]))
+        #expect(second.removed(from: withBoth, original: withFirst) == withFirst)
+        let withSecond = try #require(first.removed(from: withBoth, original: original))
+        #expect(try withSecond == Self.file(current: "martlet-dev-2", ports: [2]))
+        #expect(try second.removed(from: withSecond, original: withFirst) == Self.file(current: "''"))
     }
 
-    @Test("of a newer control plane is left alone")
-    func newer() throws {
-        let newer = try Self.file(current: "martlet", port: 2)
-        #expect(try Self.context(port: 1).removed(from: newer, original: .null) == newer)
+    @Test("gives way to a current context that another file defines")
+    func elsewhere() throws {
+        let context = try Self.context(port: 1)
+        let original = try Self.file(current: "elsewhere")
+        #expect(context.removed(from: context.added(to: original), original: original) == original)
     }
 }
