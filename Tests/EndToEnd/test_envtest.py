@@ -256,13 +256,16 @@ def test_variables_give_a_client_faults(unstarted, monkeypatch):
     assert re.search(r"faults: [1-9]\d* with seed 3 for kubectl", server.stderr.read())
 
 
-def test_faults_without_a_client_make_the_stop_time_out(unstarted, monkeypatch):
-    monkeypatch.setenv("MARTLET_ENVTEST_FAULTS", "manager")
+@pytest.mark.parametrize(("prefix", "said"), [("manager", "choose from: kubectl (admin)"), ("kubectl", "too few requests")])
+def test_a_run_without_a_fault_makes_the_stop_time_out(unstarted, monkeypatch, prefix, said):
+    monkeypatch.setenv("MARTLET_ENVTEST_FAULTS", prefix)
+    # With this seed, the first list of pods gets no fault.
+    monkeypatch.setenv("MARTLET_ENVTEST_FAULT_SEED", "1")
     unstarted.start_etcd()
     unstarted.start_server()
     unstarted.kubectl("get", "pods")
     with unstarted.processes.pop() as server:
         began = time.monotonic()
         server.terminate()
-        assert "choose from: kubectl (admin)" in server.stderr.read()
+        assert said in server.stderr.read()
     assert server.returncode == 1 and time.monotonic() - began > 20

@@ -4,6 +4,7 @@ import contextlib
 import json
 import pathlib
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -12,6 +13,7 @@ from faulty_plane import FaultyPlane
 from plane import API_ONLY, BIN
 from seeds import seeds
 from small_operators import AGENT, Client, RequestError
+from waiting import PATIENCE_SECONDS
 
 
 def faults_of(folder: pathlib.Path, seed: int) -> tuple[list[str], list[str]]:
@@ -91,6 +93,74 @@ def test_a_prefix_that_matches_no_client_fails_and_names_the_clients() -> None:
     done = run("kubernetes-admin", BIN / "martlet", "settle", "--for=1ms")
     assert done.returncode == 1 and "At rest" in done.stdout and "faults: 0, because" in done.stderr
     assert run("a", "sh", "-c", "exit 7").returncode == 7
+
+
+def test_a_run_passes_only_if_each_prefix_has_got_a_fault(tmp_path: pathlib.Path) -> None:
+    def run(prefixes: str, seed: int, **counts: int) -> tuple[int, str]:
+        with FaultyPlane(tmp_path / f"{prefixes}{seed}", prefixes, seed, "--simulated-nodes=0", *API_ONLY) as plane:
+            for name, count in counts.items():
+                client = Client(plane, "default", name, repeats_429=False)
+                with contextlib.closing(client.connection):
+                    for _ in range(count):
+                        with contextlib.suppress(RequestError):
+                            client("GET", "secrets")
+            plane.process.terminate()
+            return plane.process.wait(), (plane.folder / "stderr.txt").read_text().splitlines()[-1]
+
+    # Two of six seeds give a single read a fault.
+    results = [run("busy,idle", seed, busy=6, idle=1) for seed in range(6)]
+    assert sorted(status for status, _ in results) == [0, 0, 1, 1, 1, 1]
+    for seed, (status, summary) in enumerate(results):
+        assert summary.startswith(f"faults: 0 with seed {seed} for idle," if status else "faults: 3 ")
+    status, summary = run("busy,bsuy", 1, busy=6)
+    assert status == 1 and summary.startswith("faults: 0, because") and "with bsuy; choose from: busy" in summary
+
+
+def start_settle(plane: FaultyPlane, *words: str) -> subprocess.Popen[str]:
+    command = [BIN / "martlet", "settle", "--kubeconfig", plane.kubeconfig, *words]
+    return subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+
+
+@pytest.mark.parametrize(("resource", "code"), [("secrets", 504), ("leases", 503)], ids=["lost", "lease"])
+def test_settle_takes_no_request_for_a_retry(tmp_path: pathlib.Path, resource: str, code: int) -> None:
+    """Another worker polls all the time, which also must not keep the cluster from rest."""
+    with FaultyPlane(tmp_path, AGENT, 1, "--simulated-nodes=0", *API_ONLY) as plane:
+        client = Client(plane, "default", AGENT, repeats_429=False)
+
+        def status(method: str, path: str, body: dict[str, object] | None = None) -> int:
+            try:
+                client(method, path, body)
+            except RequestError as error:
+                return error.args[0]
+            return 200
+
+        with contextlib.closing(client.connection):
+            # Past the cycle, where failures are random.
+            for number in range(1000):
+                failed = time.monotonic()
+                if status("POST", resource, {"metadata": {"name": f"a{number}"}}) == code and number >= 6:
+                    break
+            else:
+                pytest.fail("no such fault was injected")
+            with start_settle(plane, "--for=100ms", f"--timeout={PATIENCE_SECONDS}s") as settle:
+                while settle.poll() is None:
+                    status("GET", resource)
+                assert settle.returncode == 0 and time.monotonic() - failed >= 10, settle.stdout.read()
+
+
+def test_settle_awaits_a_rejected_write_until_it_succeeds(tmp_path: pathlib.Path) -> None:
+    roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
+    with FaultyPlane(tmp_path, "nobody", 0, "--simulated-nodes=0", *API_ONLY) as plane:
+        client = Client(plane, "default", AGENT)
+        with contextlib.closing(client.connection):
+            for _ in range(5):
+                client("POST", roles, {"metadata": {"name": "a"}, "rules": [{}]}, accepted=422)
+            with start_settle(plane, "-n=default", "--for=100ms", "--timeout=10s") as settle:
+                assert "ClusterRole a: create by operator (admin) was rejected" in settle.stdout.read()
+            assert settle.returncode == 1
+            client("POST", roles, {"metadata": {"name": "a"}})
+        with start_settle(plane, "-n=default", "--for=100ms") as settle:
+            assert settle.stdout.read().startswith("At rest")
 
 
 def test_the_write_log_has_rejections_without_a_fixed_name_or_a_kind(tmp_path: pathlib.Path) -> None:

@@ -35,6 +35,15 @@ struct RestObserverTests {
         #expect(report.unwatched == ["broken/v1: \(APIError.unknownPath.message)"])
     }
 
+    /// The server responds with 500 to a document that is not JSON.
+    @Test(arguments: ["/apis/broken/v1", "/martlet/writes"])
+    func reportsNoRestWhileTheServerFails(path: String) async throws {
+        let api: FakeAPI = try await cluster()
+        for query in ["", "?pauseFailures=true"] { api.serve("{", at: path + query) }
+        let observer = RestObserver(client: api, namespace: nil, quiet: .milliseconds(1))
+        await #expect(throws: APIError.self) { _ = try await observer.wait(timeout: .seconds(2)) }
+    }
+
     @Test func rejectsAMisspelledNamespace() async throws {
         let api: FakeAPI = try await cluster()
         let error: APIError? = await #expect(throws: APIError.self) { try await settle(api, namespace: "shpo") }

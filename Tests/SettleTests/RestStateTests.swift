@@ -11,9 +11,8 @@ struct RestStateTests {
         ("repeated: [{code: 200, count: 9, pauseMilliseconds: 2000, earlierPauseMilliseconds: 2000}]", 103),
         ("repeated: [{code: 409, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 4000}]", 120),
         ("repeated: [{code: 409, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 8000}]", 103),
-        ("repeated: [{code: 422, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 10}]", 103),
+        ("repeated: [{code: 409, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 10}]", 103),
         ("repeated: [{code: 422, count: 4, pauseMilliseconds: 8000, earlierPauseMilliseconds: 4000}]", 103),
-        ("repeated: [{code: 422, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 4000}]", 120),
         (
             "repeated: [{code: 422, count: 9, pauseMilliseconds: 8000, earlierPauseMilliseconds: 4000, builtIn: true}]",
             100
@@ -29,6 +28,27 @@ struct RestStateTests {
         state.read(log: try Value(yaml: Array(log.utf8)), namespace: nil, now: .seconds(100))
         let found: Int? = (100...200).first { state.isQuiet(for: .seconds(3), at: .seconds($0)) }
         #expect(found == expected)
+    }
+
+    /// The objects without a namespace are cluster-scoped.
+    @Test(arguments: [0, 10, 4000, 8000, 60000], ["shop", ""])
+    func noPauseEndsFiveRejections(earlierPause: Int, namespace: String) throws {
+        var state = RestState(ignoring: [])
+        let write: String = "code: 422, count: 5, namespace: '\(namespace)', ageMilliseconds: 90000"
+        let log: String = "repeated: [{\(write), pauseMilliseconds: 8000, earlierPauseMilliseconds: \(earlierPause)}]"
+        state.read(log: try Value(yaml: Array(log.utf8)), namespace: "shop", now: .seconds(100))
+        #expect(!state.isQuiet(for: .seconds(3), at: .seconds(100_000)))
+        let report: RestReport = try state.report(
+            isAtRest: false, quiet: .seconds(3), time: .seconds(100)...(.seconds(160)), authors: [:])
+        #expect(report.repeated.count == 1)
+    }
+
+    @Test(arguments: ["code: 422, namespace: other", "code: 409", "code: 200"])
+    func aNamespaceIsAtRestBeside(write: String) throws {
+        var state = RestState(ignoring: [])
+        let log: String = "repeated: [{\(write), count: 9}]"
+        state.read(log: try Value(yaml: Array(log.utf8)), namespace: "shop", now: .seconds(100))
+        #expect(state.isQuiet(for: .seconds(3), at: .seconds(100)))
     }
 
     @Test(arguments: ["", ".", ":.a", "status.seen", "Pond:status", "Pond/", "Pond/shop/a"])

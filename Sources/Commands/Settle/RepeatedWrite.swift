@@ -40,11 +40,15 @@ struct RepeatedWrite {
     /// Whether it is a periodic resync. Those of many objects can follow each other closely, and are no loop.
     func isResync(quiet: Duration) -> Bool { isEmpty && pause >= quiet }
 
+    /// Whether the client is known to have work left. No silence shows that it has given up, since a backoff can be
+    /// minutes long.
+    var isStuck: Bool { !author.isBuiltIn && !isRoutine && count >= Self.retriesMin }
+
     /// Whether the client may still be retrying. A backoff doubles its pauses, which soon exceed any quiet period.
     func isExpectedAgain(at now: Duration) -> Bool {
-        guard !author.isBuiltIn, !isEmpty, count >= Self.retriesMin, now < last + pause * 5 / 2 else { return false }
+        guard !author.isBuiltIn, !isEmpty, count >= Self.retriesMin else { return false }
         // A pause that jumps is no backoff. Routine failures also come at a steady pace, with each resync.
-        return pause <= earlierPause * 3 && (!isRoutine || pause * 2 >= earlierPause * 3)
+        return isStuck || now < last + pause * 5 / 2 && pause <= earlierPause * 3 && pause * 2 >= earlierPause * 3
     }
 
     /// Equal for the writes that differ only in their objects' names.

@@ -55,12 +55,14 @@ package final class RestObserver: Sendable {
     private func observe() async throws(APIError) {
         var addresses: [ResourceAddress] = try await resources()
         try await checkNamespace()
-        await readLog(isFirst: true)
+        await readLog()
         while !Task.isCancelled {
             let start: Duration = time.uptime
+            // A fault after the quiet period has hidden nothing in it.
+            let wasQuiet: Bool = state.withLock { $0.failures.isEmpty && $0.isQuiet(for: quiet, at: start) }
             let positions: [Position] = try await list(addresses)
             await readLog()
-            if state.withLock({ $0.failures.isEmpty && $0.isQuiet(for: quiet, at: start) }) { return }
+            if wasQuiet, state.withLock({ $0.failures.isEmpty && $0.isUnwritten(for: quiet, at: start) }) { return }
             await watchUntilQuiet(from: positions)
             // Over HTTP/1.1, the watches may have taken all connections, which are still closing.
             if state.withLock({ !$0.unwatched.isEmpty }) { _ = await pause() }
@@ -77,7 +79,7 @@ package final class RestObserver: Sendable {
 
     private func list(_ addresses: [ResourceAddress]) async throws(APIError) -> [Position] {
         var positions: [Position] = []
-        var failures: [String: String] = [:]
+        var failures: [String: String] = state.withLock { $0.undiscovered }
         for (address, result) in zip(addresses, await Self.concurrently(addresses, list(all:))) {
             let resource: String = address.type.qualifiedResource
             do throws(APIError) { positions.append((address, try result.get())) } catch {
@@ -174,14 +176,17 @@ package final class RestObserver: Sendable {
 
     // MARK: The write log of a test cluster
 
-    private func readLog(isFirst: Bool = false) async {
+    private func readLog() async {
         guard state.withLock({ $0.missingLog == nil }) else { return }
+        let awaitsOnlyFaults: Bool = state.withLock { $0.isListed && $0.isUnwritten(for: quiet, at: time.uptime) }
         do throws(APIError) {
-            let log: Value = try await client.read(Self.logPath)
+            let log: Value = try await client.read(Self.logPath + (awaitsOnlyFaults ? "?pauseFailures=true" : ""))
             guard log.asMap?["repeated"] != nil else { throw APIError.unknownPath }
             update { $0.read(log: log, namespace: namespace, now: time.uptime) }
         } catch {
-            guard isFirst else { return update { $0.failures[Self.logPath] = error.message } }
+            guard error.isFinal, !state.withLock({ $0.hasLog }) else {
+                return update { $0.failures[Self.logPath] = error.message }
+            }
             let usual: String = "only Martlet's test clusters show them, to administrators"
             update { $0.missingLog = [403, 404].contains(error.code) ? usual : "\(Self.logPath): \(error.message)" }
         }
@@ -206,19 +211,27 @@ package final class RestObserver: Sendable {
         var seen: Set<String> = Self.ignored
         var served: [MessageType] = []
         var notes: [String: String] = [:]
+        var failures: [String: String] = [:]
         for (apiVersion, result) in zip(versions, await Self.concurrently(versions, types(of:))) {
             do throws(APIError) {
                 served += try result.get().filter { seen.insert($0.qualifiedResource).inserted }
             } catch {
-                guard error.code != 0 else { throw error }
-                notes[apiVersion] = error.message
+                // An extension API server whose pods are simulated is never available.
+                let isDown: Bool = error.code == 503 && !Schema.resourceTypes.contains { $0.apiVersion == apiVersion }
+                if error.isFinal || isDown {
+                    notes[apiVersion] = error.message
+                } else {
+                    failures[apiVersion] = error.message
+                }
             }
         }
         update { state in
             state.unlisted = notes
+            state.undiscovered = failures
             for type in served { state.kinds[type.qualifiedResource] = type.kind }
         }
-        return served.map { ResourceAddress($0, namespace: namespace) }
+        return served.filter { namespace == nil || $0.resource?.isNamespaced == true }
+            .map { ResourceAddress($0, namespace: namespace) }
     }
 
     private static func concurrently<Item: Sendable, Output: Sendable>(
@@ -242,9 +255,7 @@ package final class RestObserver: Sendable {
     private func types(of apiVersion: String) async throws(APIError) -> [MessageType] {
         let parts: [String] = apiVersion.split(separator: "/").map(String.init)
         return try await client.resources(of: apiVersion).compactMap { kind, resource in
-            guard resource.verbs.contains("list"), resource.verbs.contains("watch"),
-                namespace == nil || resource.isNamespaced
-            else { return nil }
+            guard resource.verbs.contains("list"), resource.verbs.contains("watch") else { return nil }
             return Schema.resourceTypes.first { $0.apiVersion == apiVersion && $0.resource?.name == resource.name }
                 ?? MessageType(
                     customKind: kind, group: parts.dropLast().first ?? "", version: parts.last ?? "", resource: resource
@@ -259,6 +270,11 @@ package final class RestObserver: Sendable {
             if error.isNotFound { throw error }
         }
     }
+}
+
+extension APIError {
+    /// Whether the server would give the same response again.
+    fileprivate var isFinal: Bool { (400..<500).contains(code) && code != 408 && code != 429 }
 }
 
 extension MessageType {

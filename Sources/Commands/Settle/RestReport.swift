@@ -65,7 +65,9 @@ package struct RestReport {
         let shown: [RepeatedWrite] = Self.grouped(repeated, by: \.likeness).prefix(Self.detailsMax).map { $0[0] }
         let rest: Int = repeated.count - shown.count
         let rows: [String] = shown.flatMap(\.lines) + (rest > 0 ? ["and \(rest) more (--json lists all)"] : [])
+        let remedy: String = "Such rejections count until the write succeeds. If they are intended, use --ignore."
         return ["", "\(isAtRest ? "Earlier" : "Repeated") writes without an effect:"] + rows.map { "  \($0)" }
+            + (repeated.contains(where: \.isStuck) ? [remedy] : [])
     }
 
     /// Keeps the order.

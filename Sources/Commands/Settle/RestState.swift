@@ -9,35 +9,32 @@ struct RestState {
     var kinds: [String: String] = [:]
     /// Why the next result must wait, by resource or path.
     var failures: [String: String] = [:]
+    /// The failures of the last discovery, by API version.
+    var undiscovered: [String: String] = [:]
     /// Why resources and API versions are left out.
     var unlisted: [String: String] = [:]
     /// Why resources were only listed in the last quiet period.
     var unwatched: [String: String] = [:]
     /// Why the server's write log is not used; nil if it is.
     var missingLog: String?
+    private(set) var hasLog: Bool = false
     var isListed: Bool = false
     private var repeated: [RepeatedWrite] = []
-    /// Repeated rejections of cluster-scoped objects, which a namespace leaves out.
-    private var rejectedOutside: [String] = []
     private var unretried: [String] = []
-    /// When an injected fault last kept a change from a client.
+    /// When an injected fault last kept a change from a client, or a retry was due.
     private var lastWithheld: Duration = .zero
-
-    /// Until when the retry after an injected failure may still write. Random failures never end, so they must not
-    /// restart the quiet period.
-    private var retryEnd: Duration = .zero
-    private static let retryTime: Duration = .seconds(3)
 
     init(ignoring rules: [IgnoreRule]) { changes = ClusterChanges(ignoring: rules) }
 
     mutating func read(log: Value, namespace: String?, now: Duration) {
+        hasLog = true
         let writes: [RepeatedWrite] = log.items("repeated").map { RepeatedWrite($0, kinds: kinds, now: now) }
             .filter { !changes.ignores($0) && !($0.author.isBuiltIn && $0.isRoutine) }
-        repeated = writes.filter { namespace == nil || $0.object.namespace == namespace }
-        rejectedOutside = writes.filter { namespace != nil && $0.object.namespace.isEmpty && !$0.isRoutine }
-            .map { "\($0.object) by \($0.author.name)" }.sorted()
+        // The work for a namespace may be held up by a cluster-scoped object.
+        repeated = writes.filter {
+            namespace == nil || $0.object.namespace == namespace || $0.object.namespace.isEmpty && !$0.isRoutine
+        }
         unretried = log.items("unretried").compactMap(\.asString)
-        if case .bool(true)? = log.asMap?["backingOff"] { retryEnd = now + Self.retryTime }
         if let withheld = log.integer("withheld"), withheld <= changes.revision { lastWithheld = now }
     }
 
@@ -45,11 +42,15 @@ struct RestState {
         repeated.filter { !$0.author.isBuiltIn && !$0.isResync(quiet: quiet) }.map(\.last).reduce(changes.last, max)
     }
 
-    private func faultsEnd(quiet: Duration) -> Duration { max(lastWithheld + quiet, retryEnd) }
+    private func faultsEnd(quiet: Duration) -> Duration { lastWithheld + quiet }
+
+    /// Whether nothing but injected faults can keep the cluster from rest.
+    func isUnwritten(for quiet: Duration, at now: Duration) -> Bool {
+        now >= lastWrite(quiet: quiet) + quiet && !repeated.contains { $0.isExpectedAgain(at: now) }
+    }
 
     func isQuiet(for quiet: Duration, at now: Duration) -> Bool {
-        now >= max(lastWrite(quiet: quiet) + quiet, faultsEnd(quiet: quiet))
-            && !repeated.contains { $0.isExpectedAgain(at: now) }
+        isUnwritten(for: quiet, at: now) && now >= faultsEnd(quiet: quiet)
     }
 
     /// - Parameter time: From the start of the command to its end.
@@ -75,9 +76,6 @@ struct RestState {
         if !isAtRest, now < faultsEnd(quiet: quiet) {
             report.unchecked.append("reactions to events that --faults withholds")
         }
-        if !rejectedOutside.isEmpty {
-            report.unchecked.append("rejected writes outside the namespace: \(rejectedOutside.listing(atMost: 5))")
-        }
         if !unretried.isEmpty {
             report.unchecked.append("later retries of what --faults has refused: \(unretried.listing(atMost: 5))")
         }
@@ -91,7 +89,7 @@ struct RestState {
         if let failure = Self.notes(failures).first { return "could not read \(failure); check the server" }
         guard isListed else { return "the objects could not be listed in time; check the server, or raise --timeout" }
         return now < faultsEnd(quiet: quiet)
-            ? "a client has not caught up after an injected fault; check that it retries, or raise --timeout"
+            ? "a client may not have caught up after an injected fault; check that it retries, or raise --timeout"
             : "no change was seen, but the server has not confirmed that in time; check it, or raise --timeout"
     }
 

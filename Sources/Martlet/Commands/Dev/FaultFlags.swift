@@ -10,7 +10,7 @@ struct FaultFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Give API faults to the clients whose user name or User-Agent begins with this: 429 and 5xx, lost responses "
-                + "to writes, and watches that are late, end or expire. Fails if no client matches. Takes a "
+                + "to writes, and watches that are late, end or expire. Fails if none was injected. Takes a "
                 + "comma-separated list. This flag is a preview.",
             valueName: "prefix"))
     var faults: [String] = []

@@ -14,14 +14,14 @@ enum EnvtestFaults {
         showIfDiscarded("fault: \(fault)")
     }
 
-    /// Prints the count. Without a client, it fails in the only way that envtest notices: it does not stop in time.
+    /// Prints the count. Without a fault, it fails in the only way that envtest notices: it does not stop in time.
     static func finish(_ faults: InjectedFaults) async throws {
-        let late: String = "kube-apiserver delays its exit, so that envtest fails; correct MARTLET_ENVTEST_FAULTS"
-        for line in [faults.summary] + (faults.hasClients ? [] : [late]) {
+        let late: String = "kube-apiserver delays its exit, so that envtest fails: MARTLET_ENVTEST_FAULTS had no effect"
+        for line in [faults.summary] + (faults.hasInjected ? [] : [late]) {
             LogOutput.writeLine(line)
             showIfDiscarded(line)
         }
-        guard !faults.hasClients else { return }
+        guard !faults.hasInjected else { return }
         try await Task.sleep(for: failingStopTime)
         throw ExitCode.failure
     }

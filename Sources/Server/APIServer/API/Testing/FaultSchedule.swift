@@ -33,11 +33,12 @@ struct FaultSchedule {
     /// Whether the last request was among the first.
     var isInCycle: Bool { count <= Self.cycleLength }
 
-    mutating func next(_ request: Request) -> Fault? {
+    /// - Parameter failsAtRandom: Whether a request after the cycle may fail.
+    mutating func next(_ request: Request, failsAtRandom: Bool) -> Fault? {
         let position: Int = (start + count) % Self.cycleLength
         count += 1
         var fault: Fault? = isInCycle ? Self.cycle(of: request)[position] : drawn(for: request)
-        if fault?.failsRequest == true, failuresInARow == Self.failuresInARowMax {
+        if fault?.failsRequest == true, failuresInARow == Self.failuresInARowMax || !(isInCycle || failsAtRandom) {
             fault = request == .watch ? .end : nil
         }
         failuresInARow = fault?.failsRequest == true ? failuresInARow + 1 : 0

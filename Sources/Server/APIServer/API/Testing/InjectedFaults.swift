@@ -30,10 +30,15 @@ public final class InjectedFaults: Sendable {
         var backoffs: [ClientName: ClientBackoff] = [:]
         /// The numbers of the requests that were spared a fault of their cycle, by verb and resource.
         var spared: [String: Set<Int>] = [:]
+        /// The prefixes that have matched a client, and those whose clients have got a fault.
         var usedPrefixes: Set<String> = []
+        var faultedPrefixes: Set<String> = []
         var counts: [Counter: Int] = [:]
         var matched: Set<ClientName> = []
         var others: Set<ClientName> = []
+        /// Until when a client may be waiting to repeat a failed request.
+        var retryEnd: ContinuousClock.Instant = .now
+        var randomFailuresStart: ContinuousClock.Instant = .now
         /// The first revision of each group of events that is being held back.
         var held: [Revision] = []
         /// The clients that have to list or watch again, and the first revision that they lack.
@@ -45,8 +50,13 @@ public final class InjectedFaults: Sendable {
     private static let namedClientsMax: Int = 20
     private static let seriesMax: Int = 100_000
     private static let hidingTime: Duration = .seconds(3)
-    /// How long a client is expected back after an expiry.
+    /// How long a client is expected back after a failure. No request can be taken for the retry, since another worker
+    /// may have sent it.
+    private static let retryTime: Duration = .seconds(10)
+    /// How long an informer is expected back after an expiry or a failure.
     private static let relistTime: Duration = .seconds(30)
+    /// Longer than the interval at which `martlet settle` asks.
+    private static let pauseTime: Duration = .seconds(2)
 
     private let prefixes: [String]
     private let seed: UInt64
@@ -60,25 +70,28 @@ public final class InjectedFaults: Sendable {
 
     // MARK: Results
 
-    /// Whether one of the clients has sent an authorized request for objects.
-    public var hasClients: Bool { state.withLock { !$0.matched.isEmpty } }
+    /// Whether the clients of each prefix have got a fault.
+    public var hasInjected: Bool { state.withLock { $0.faultedPrefixes.isSuperset(of: prefixes) } }
 
-    /// The line for the end of a test.
+    /// The line for the end of a test. It begins with `faults: 0` unless ``hasInjected``.
     public var summary: String {
         let now: State = state.withLock { $0 }
-        let names: String = (now.matched.isEmpty ? now.others : now.matched).map(\.description).sorted()
-            .joined(separator: ", ")
-        guard !now.matched.isEmpty else {
+        func names(_ clients: Set<ClientName>) -> String { clients.map(\.description).sorted().joined(separator: ", ") }
+        let unused: [String] = prefixes.filter { !now.usedPrefixes.contains($0) }
+        guard unused.isEmpty else {
+            let seen: String = names(now.matched.union(now.others))
             return "faults: 0, because no client's User-Agent or user name begins with "
-                + "\(prefixes.joined(separator: " or ")); "
-                + (names.isEmpty ? "no client has sent an authorized request for objects" : "choose from: \(names)")
+                + "\(unused.joined(separator: " or ")); "
+                + (seen.isEmpty ? "no client has sent an authorized request for objects" : "choose from: \(seen)")
         }
-        let unused: [String] = prefixes.filter { !now.usedPrefixes.contains($0) }.map {
-            "; no client begins with \($0)"
+        let missed: [String] = prefixes.filter { !now.faultedPrefixes.contains($0) }
+        guard missed.isEmpty else {
+            return "faults: 0 with seed \(seed) for \(missed.joined(separator: " and ")), because of too few requests; "
+                + "six with the same verb and resource get a fault with every seed"
         }
         let parts: [String] = Counter.allCases.map { "\($0.rawValue) \(now.counts[$0] ?? 0)" }
-        return "faults: \(now.counts.values.reduce(0, +)) with seed \(seed) for \(names): "
-            + parts.joined(separator: ", ") + unused.joined() + Self.note(onSpared: now.spared)
+        return "faults: \(now.counts.values.reduce(0, +)) with seed \(seed) for \(names(now.matched)): "
+            + parts.joined(separator: ", ") + Self.note(onSpared: now.spared)
     }
 
     private static func note(onSpared spared: [String: Set<Int>]) -> String {
@@ -95,13 +108,13 @@ public final class InjectedFaults: Sendable {
         }
     }
 
-    /// Whether a client has been silent since a recent failure.
-    var isAnyBackingOff: Bool { state.withLock { $0.backoffs.values.contains { $0.isBackingOff(now: .now) } } }
+    /// Random failures never end, so a client that polls would keep a cluster from rest without a pause.
+    func pauseRandomFailures() { state.withLock { $0.randomFailuresStart = .now + Self.pauseTime } }
 
     /// The oldest change that a client has not seen yet because of a fault.
     var oldestWithheld: Revision? {
         state.withLock { state in
-            if state.backoffs.values.contains(where: { $0.owesRetry(now: .now) }) { return Revision.none }
+            if state.retryEnd > .now { return Revision.none }
             state.interrupted = state.interrupted.filter { $0.value.deadline > .now }
             return (state.held + state.interrupted.values.map(\.revision)).min()
         }
@@ -111,8 +124,9 @@ public final class InjectedFaults: Sendable {
 
     /// - Throws: The error of a request that must not be executed.
     func inject(into operation: inout Operation, of request: RequestContext) throws(APIError) -> Effect? {
-        guard let agent = request.sender?.userAgent, !agent.hasSuffix(Self.observerSuffix), selects(request, agent)
-        else { return nil }
+        guard let agent = request.sender?.userAgent, !agent.hasSuffix(Self.observerSuffix) else { return nil }
+        let used: [String] = matchingPrefixes(of: request, agent)
+        guard !used.isEmpty else { return nil }
         let target: RequestTarget = request.target
         let cache = Series(client: ClientName(of: request), name: target.resourceWithGroup)
         let kind: String = "\(target.verb) \(cache.name)\(target.subresource.map { "/\($0)" } ?? "")"
@@ -122,10 +136,11 @@ public final class InjectedFaults: Sendable {
         let isOfInformer: Bool =
             operation.verb == .watch || operation.verb == .list && request.query["resourceVersion"] != nil
         let step: String? = isOfInformer || WriteLog.ignored.contains(cache.name) ? nil : action
-        guard let (fault, dice) = choose(for: operation, kind: kind, step: step, cache) else { return nil }
+        guard let (fault, dice) = choose(for: operation, kind: kind, step: step, cache, isOfInformer: isOfInformer)
+        else { return nil }
         let what: String = "\(action) by \(request.caller.name)"
         let report: Report = { [self] counter, text in
-            count(counter)
+            count(counter, for: used)
             log("\(what) (\(agent.prefix(80))): \(text)")
         }
         switch fault {
@@ -145,8 +160,8 @@ public final class InjectedFaults: Sendable {
             return nil
         case .lateness:
             operation.watchFault = delaying(byMilliseconds: 500 + dice, report)
-            return ending(after: .seconds(15))
-        case .end: return ending(after: .seconds(1 + dice % 3))
+            return ending(after: .seconds(15), for: used)
+        case .end: return ending(after: .seconds(1 + dice % 3), for: used)
         }
     }
 
@@ -158,7 +173,7 @@ public final class InjectedFaults: Sendable {
         return error.triggered(by: .storeUnavailable)
     }
 
-    private func selects(_ request: RequestContext, _ agent: String) -> Bool {
+    private func matchingPrefixes(of request: RequestContext, _ agent: String) -> [String] {
         let names: [String] = [request.user.name, request.caller.name, agent]
         let used: [String] = prefixes.filter { prefix in names.contains { $0.hasPrefix(prefix) } }
         let isMatch: Bool = !used.isEmpty
@@ -167,12 +182,12 @@ public final class InjectedFaults: Sendable {
             if isMatch, state.matched.count < Self.namedClientsMax { state.matched.insert(ClientName(of: request)) }
             if !isMatch, state.others.count < Self.namedClientsMax { state.others.insert(ClientName(of: request)) }
         }
-        return isMatch
+        return used
     }
 
     /// - Parameter step: The request with its object, if it is a part of a reconcile.
     /// - Returns: The fault, and a random number below 1,000 for its details.
-    private func choose(for operation: Operation, kind: String, step: String?, _ cache: Series)
+    private func choose(for operation: Operation, kind: String, step: String?, _ cache: Series, isOfInformer: Bool)
         -> (FaultSchedule.Fault, Int)?
     {
         // The operations of an atomic batch are only committed together, later.
@@ -182,46 +197,43 @@ public final class InjectedFaults: Sendable {
             if state.schedules.count >= Self.seriesMax { (state.schedules, state.backoffs) = ([:], [:]) }
             var schedule: FaultSchedule = state.schedules[series] ?? FaultSchedule(kind, seed: seed)
             var fault: FaultSchedule.Fault? = schedule.next(
-                operation.verb == .watch ? .watch : isWrite ? .write : .read)
+                operation.verb == .watch ? .watch : isWrite ? .write : .read,
+                failsAtRandom: state.randomFailuresStart <= .now)
             let dice: Int = schedule.random(below: 1000)
             state.schedules[series] = schedule
             if let step {
                 let isPromised: Bool = fault != nil && schedule.isInCycle
                 fault = state.backoffs[series.client, default: ClientBackoff()]
-                    .admit(fault, for: step, number: schedule.count, now: .now)
+                    .admit(fault, for: step, now: .now)
                 if isPromised, fault == nil { state.spared[kind, default: []].insert(schedule.count) }
             }
-            if operation.verb == .list || operation.verb == .watch {
-                Self.noteListing(of: cache, fault, isInCycle: schedule.isInCycle, in: &state)
+            if fault?.failsRequest == true {
+                if isOfInformer { state.interrupted[cache] = (Revision.none, .now + Self.relistTime) }
+            } else if operation.verb == .list || operation.verb == .watch {
+                state.interrupted[cache] = nil
             }
             return fault.map { ($0, dice) }
         }
     }
 
-    private static func noteListing(
-        of cache: Series, _ fault: FaultSchedule.Fault?, isInCycle: Bool, in state: inout State
-    ) {
-        if fault?.failsRequest != true {
-            state.interrupted[cache] = nil
-        } else if isInCycle {
-            // Later refusals never end, so a cluster that waited for them would never be at rest.
-            let deadline: ContinuousClock.Instant = .now + ClientBackoff.returnTime
-            state.interrupted[cache] = (Revision.none, max(state.interrupted[cache]?.deadline ?? deadline, deadline))
+    private func count(_ counter: Counter, for used: [String]) {
+        state.withLock { state in
+            state.counts[counter, default: 0] += 1
+            state.faultedPrefixes.formUnion(used)
+            if counter == .refused || counter == .lost { state.retryEnd = .now + Self.retryTime }
         }
     }
-
-    private func count(_ counter: Counter) { state.withLock { $0.counts[counter, default: 0] += 1 } }
 
     // MARK: Watches
 
     /// Is only counted, since it would fill the log.
-    private func ending(after time: Duration) -> Effect {
+    private func ending(after time: Duration, for used: [String]) -> Effect {
         { [self] outcome in
             guard case .watch(let session) = outcome else { return }
             Task { [weak session] in
                 try await Task.sleep(for: time)
                 guard let session else { return }
-                count(.ended)
+                count(.ended, for: used)
                 session.end()
             }
         }

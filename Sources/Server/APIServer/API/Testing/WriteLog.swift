@@ -106,7 +106,8 @@ public final class WriteLog: Sendable {
             return state.withLock { state in
                 state.streaks[key] = nil
                 state.streaks[unnamed] = nil
-                if unnamed.resource == "namespaces", operation?.verb == .delete {
+                // Clients are rejected while a namespace terminates, too.
+                if unnamed.resource == "namespaces", operation?.verb == .delete || unnamed.subresource == "finalize" {
                     state.streaks = state.streaks.filter { $0.key.namespace != unnamed.name }
                 }
             }
@@ -149,8 +150,10 @@ public final class WriteLog: Sendable {
         }
     }
 
-    /// - Parameter query: With `authorsFrom`, the response has the authors from that revision on.
+    /// - Parameter query: With `authorsFrom`, the response has the authors from that revision on. `pauseFailures`
+    ///   pauses the random failures.
     func response(_ query: QueryParameters, faults: InjectedFaults?) -> APIResponse {
+        if query["pauseFailures"] != nil { faults?.pauseRandomFailures() }
         let first: Int64? = query["authorsFrom"].flatMap { Int64($0) }
         let authors: [(revision: Revision, client: ClientName)] =
             first.map { first in state.withLock { $0.authors.filter { $0.revision.number >= first } } } ?? []
@@ -164,7 +167,6 @@ public final class WriteLog: Sendable {
             })
         document["repeated"] = .list(streaks.map { Self.value(of: $0.value, $0.key) })
         document["withheld"] = faults?.oldestWithheld.map { .int($0.number) }
-        document["backingOff"] = faults.map { .bool($0.isAnyBackingOff) }
         document["unretried"] = faults.map { .list($0.unretried.sorted().map { .string($0) }) }
         return APIResponse(status: 200, contentType: "application/json", body: .bytes(Value.map(document).json))
     }
