@@ -89,7 +89,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
             }
             try Files.removeDirectory(directory)
         } catch { throw error is ExitCode ? error : CommandError.endingServer(error) }
-        throw ExitCode(status == 0 && injected?.hasClients == false ? 1 : status)
+        throw ExitCode(status == 0 && injected?.hasInjected == false ? 1 : status)
     }
 
     private var addedNodeCount: Int { simulatedNodes ?? (source.from.isEmpty ? 3 : 0) }
