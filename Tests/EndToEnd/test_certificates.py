@@ -106,21 +106,6 @@ def test_the_published_ca_verifies_the_serving_certificate(tmp_path):
     assert is_verified()
 
 
-def test_a_reloaded_client_ca_is_published_and_a_half_written_one_is_not_used(tmp_path):
-    (_, bundle), (_, added) = (make_key_and_certificate(tmp_path, name) for name in ("old", "new"))
-    old, new = bundle.read_text(), added.read_text()
-    plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler", "--client-ca-file", bundle).start()
-    bundle.write_text(new + old[:200])
-    plane.process.send_signal(signal.SIGHUP)
-    eventually(lambda: "the earlier certificates stay in use" in said(plane))
-    assert f"{bundle}: line {len(new.splitlines()) + 1}: this certificate is skipped" in said(plane)
-    bundle.write_text(new + old)
-    plane.process.send_signal(signal.SIGHUP)
-    path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
-    eventually(lambda: new in plane.get(path)["data"]["client-ca-file"])
-    assert plane.stop() == 0
-
-
 def test_a_founder_that_lost_its_disk_comes_back_by_itself_years_later(tmp_path, library):
     clocks = Clocks(tmp_path, library)
     planes = clocks.members.start().planes

@@ -52,12 +52,16 @@ struct CertificateRenewal: Sendable {
             var published: TLSConfiguration = shown
             for await _ in checks {
                 servingProblem.log(to: logger) {
-                    let found = try configuration()
-                    guard found != shown else { return }
-                    guard found.skippedCertificateCount <= shown.skippedCertificateCount else { throw NewDamage() }
-                    try server.reload(tls: found)
-                    shown = found
-                    logger.notice("certificates were read again: new connections get the new ones")
+                    func use(_ found: TLSConfiguration) throws {
+                        guard found != shown else { return }
+                        try server.reload(tls: found)
+                        shown = found
+                        logger.notice("certificates were read again: new connections get the new ones")
+                    }
+                    do { try use(configuration()) } catch {
+                        try use(withReadableCAs(shown))
+                        throw error
+                    }
                 }
                 kubeconfigProblem.log(to: logger) {
                     try kubeconfig?.adapt(to: shown)
@@ -73,9 +77,13 @@ struct CertificateRenewal: Sendable {
         }
     }
 
-    /// A file that is being written would lock out the clients of the CAs that it still lacks.
-    private struct NewDamage: Error, CustomStringConvertible {
-        var description: String { "the earlier certificates stay in use until you repair or remove the skipped one" }
+    /// An unusable file must not keep a CA trusted that another file has dropped. ``configuration()`` reports errors.
+    private func withReadableCAs(_ shown: TLSConfiguration) -> TLSConfiguration {
+        var tls: TLSConfiguration = shown
+        let ownPEM: [UInt8] = identity.map { $0.authorityPEM + [UInt8(ascii: "\n")] } ?? []
+        if let pem = try? files.readClientCAs() { tls.clientCAsPEM = ownPEM + pem }
+        if let pem = try? files.readProxyCAs() { tls.proxyCAsPEM = pem }
+        return tls
     }
 
     /// Logs an error once while it persists.
@@ -92,12 +100,6 @@ struct CertificateRenewal: Sendable {
                 text = found
             }
         }
-    }
-}
-
-extension TLSConfiguration {
-    fileprivate var skippedCertificateCount: Int {
-        (chainsPEM + [clientCAsPEM, proxyCAsPEM]).flatMap(Certificate.skippedLines).count
     }
 }
 
