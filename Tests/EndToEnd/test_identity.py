@@ -116,7 +116,7 @@ def test_an_existing_cluster_gets_new_keys_only_on_request(tmp_path, etcd, origi
     martlet("store", "snapshot", tmp_path / "backup.snap", "--kubeconfig", old.kubeconfig)
     assert old.stop() == 0
     (tmp_path / "new").mkdir()
-    plane = ControlPlane(tmp_path / "new", *API_ONLY)
+    plane = ControlPlane(tmp_path / "new")
     if origin == "restored":
         martlet("store", "restore", tmp_path / "backup.snap", "--data-dir", plane.data)
     elif origin == "imported":
@@ -131,6 +131,23 @@ def test_an_existing_cluster_gets_new_keys_only_on_request(tmp_path, etcd, origi
     assert "pki/sa.key is missing" in (message := refusal(plane))
     subprocess.run(message.split("run: ")[1], shell=True, check=True)
     assert plane.start().get(f"{DEFAULT}/configmaps/kept")
+
+
+def test_a_backup_can_be_inspected_without_its_keys_and_then_still_needs_them(tmp_path):
+    old = ControlPlane(tmp_path, *API_ONLY).start()
+    create(old, "configmaps", "kept")
+    martlet("store", "snapshot", tmp_path / "backup.snap", "--kubeconfig", old.kubeconfig)
+    assert old.stop() == 0
+    (tmp_path / "new").mkdir()
+    plane = ControlPlane(tmp_path / "new", *API_ONLY)
+    martlet("store", "restore", tmp_path / "backup.snap", "--data-dir", plane.data)
+    assert plane.start().get(f"{DEFAULT}/configmaps/kept") and plane.stop() == 0
+    plane.flags = ()
+    assert "pki/ca.crt is missing" in refusal(plane) and not (plane.data / "pki").exists()
+    shutil.copytree(old.data / "pki", plane.data / "pki")
+    plane.start()
+    assert (plane.data / "pki/ca.crt").read_text() == (old.data / "pki/ca.crt").read_text()
+    martlet("store", "status", "--kubeconfig", plane.kubeconfig)
 
 
 def test_a_restored_cluster_rejects_the_keys_of_another(tmp_path):

@@ -42,7 +42,7 @@ package struct ControlPlane {
     package static func start(_ settings: Settings, rereads: AsyncStream<Void>) async throws -> ControlPlane {
         let time = SystemTime()
         var directory = try DataDirectory(settings)
-        let pki = settings.dataDirectory + "/pki"
+        let pki = directory.keyDirectory
         let newMember = NewMember(plan: settings.cluster, directory: pki)
         try await newMember.fetchSecrets(settings)
         try directory.checkKeyFiles()
@@ -50,7 +50,7 @@ package struct ControlPlane {
         let tokenKeys = try TokenKeys(settings, identity, directory: pki)
         let keys = try SharedKeys(settings, tokenKeys)
         try directory.check(keys, identity, tokenKeys)
-        let monitor = CertificateMonitor(CertificateSource.all(settings), nowSeconds: time.now.seconds)
+        let monitor = CertificateMonitor(CertificateSource.all(settings, pki: pki), nowSeconds: time.now.seconds)
         let measurements = Measurements(
             disk: MeasuredDisk(settings.disk), features: settings.features.family, certificates: monitor)
         let backend = try await settings.openBackend(identity, newMember, directory.rules, measurements.disk, time)

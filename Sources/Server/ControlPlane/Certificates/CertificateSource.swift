@@ -51,10 +51,9 @@ struct CertificateSource: Hashable, Sendable {
         }
     }
 
-    static func all(_ settings: Settings) -> [CertificateSource] {
+    static func all(_ settings: Settings, pki: String) -> [CertificateSource] {
         var sources = settings.certificates.sources
         if case .ownAuthority = settings.trust {
-            let pki = settings.dataDirectory + "/pki"
             let admin = settings.dataDirectory + "/admin.kubeconfig"
             sources.append(CertificateSource(use: "ca", path: pki + "/ca.crt"))
             sources.append(CertificateSource(use: "admin", path: admin, reload: .withListener, isKubeconfig: true))

@@ -10,6 +10,8 @@ import Store
 struct DataDirectory: Sendable {
     let rules: StartRules
     private let settings: Settings
+    /// The keys of an inspection never become the cluster's, and the next start applies the same rules again.
+    private let isInspection: Bool
     /// False for a kube-apiserver with given certificates: its directory is temporary, and has no keys of the cluster.
     private let keepsRecord: Bool
     /// Nil until the server serves.
@@ -33,7 +35,13 @@ struct DataDirectory: Sendable {
             isNameGiven: settings.isNameGiven, usesEtcd: settings.etcd != nil,
             hasEncryptionFile: settings.encryption != nil, isSigningKeyGiven: settings.serviceAccountSigningKey != nil,
             isProxyCertificateGiven: settings.frontProxy?.identity != nil)
+        isInspection = rules.isInspection(
+            servesOnlyAPI: !settings.runsControllers && !settings.runsScheduler, exists: Files.exists)
         try rules.checkStorage()
+        if isInspection {
+            logger.warning(
+                "\(path)/pki is missing, so only admin.kubeconfig works: copy the cluster's pki/ before real use")
+        }
         if keepsRecord, !contents.hasLog, !rules.usesEtcd, settings.cluster.start == .alone,
             Files.exists(path + "/pki/ca.crt")
         {
@@ -41,11 +49,13 @@ struct DataDirectory: Sendable {
         }
     }
 
+    var keyDirectory: String { rules.directory + (isInspection ? "/pki-temporary" : "/pki") }
+
     /// Call this after a new member has fetched its keys.
-    func checkKeyFiles() throws(StartRefusal) { try rules.checkKeyFiles(exists: Files.exists) }
+    func checkKeyFiles() throws(StartRefusal) { if !isInspection { try rules.checkKeyFiles(exists: Files.exists) } }
 
     func check(_ keys: SharedKeys, _ identity: ClusterIdentity?, _ tokenKeys: TokenKeys) throws {
-        if let identity, rules.record.restoredKeys != nil {
+        if let identity, !isInspection, rules.record.restoredKeys != nil {
             try rules.checkRestoredKeys(
                 authorities: Certificate.all(pem: identity.authorityPEM).map {
                     try ClusterKeys.fingerprint($0.publicKey)
@@ -57,7 +67,7 @@ struct DataDirectory: Sendable {
 
     /// Call this before clients can connect.
     mutating func record(cluster: String?, _ keys: SharedKeys, _ store: Store) throws {
-        guard keepsRecord else { return }
+        guard keepsRecord, !isInspection else { return }
         let status = store.memberStatus
         let name = status?.members.first { $0.number == status?.me }?.name
         let record = ServedRecord(

@@ -68,6 +68,13 @@ struct StartRules: Sendable {
         }
     }
 
+    /// Whether a store whose keys have not been copied yet is only opened to read its objects. Without controllers,
+    /// nothing acts on the nodes and tokens that other keys lock out.
+    func isInspection(servesOnlyAPI: Bool, exists: (String) -> Bool) -> Bool {
+        servesOnlyAPI && !hasServed && !usesEtcd && plan.start == .alone && !record.neededKeyFiles.isEmpty
+            && !exists(directory + "/pki")
+    }
+
     func path(of file: ServedRecord.KeyFile) -> String { "\(directory)/pki/\(file.rawValue)" }
 
     /// Returns nil if no client would notice.
