@@ -36,7 +36,7 @@ extension Registry {
         environment.encryption = settings.encryption?.encryption
         environment.otherMembers = members
         // An etcd enforces its own limit, which may be higher.
-        if settings.etcd != nil { environment.ownedBytesMax = .max }
+        if settings.etcd != nil { environment.objectBytesMax = .max }
         try self.init(
             store: store, environment: environment, serviceRange: settings.services ?? .standard,
             nodePorts: settings.nodePorts,

@@ -48,7 +48,7 @@ final class ScratchCluster {
             isTimeZone: { TimeZones.find($0) != nil }, sleep: { _ in })
         environment.recipeUse = .never
         // The size has a rule of its own, which users of an etcd with a higher limit can ignore.
-        environment.ownedBytesMax = .max
+        environment.objectBytesMax = .max
         var admission = AdmissionSettings()
         admission.disabledPlugins = Self.disabledPlugins
         admission.podSecurity.latestMinor = settings.target.version.minor

@@ -188,7 +188,7 @@ extension Registry {
         if count <= EtcdSize.surelyFittingBytesMax { return true }
         // Text that JSON escapes can be longer in the store than in the body. Reads have the same limit.
         if count > InputLimits.objectBytesMax { return false }
-        let limit: Int = environment.ownedBytesMax
+        let limit: Int = environment.objectBytesMax
         // The dry run of Kubernetes does not reach etcd.
         if limit == .max || operation.write.isDryRun || EtcdSize.of(new) <= limit { return true }
         if case .undeleted = operation.body { return true }

@@ -56,7 +56,7 @@ public final class Registry: Sendable {
         /// - Source: kube-apiserver's `--request-timeout`. The shorter limit of other changes does not apply.
         public var collectionDeletionMax = Duration.seconds(60)
         /// The size up to which an object can grow, with its managed fields, as ``EtcdSize`` measures it.
-        public var ownedBytesMax: Int = EtcdSize.bytesMax
+        public var objectBytesMax: Int = EtcdSize.bytesMax
         public var recipeUse: RecipeUse = .repeated
         /// How long the bulk service waits for the controller of a quota that it has written.
         public var quotaWaitMax: Duration = .zero
