@@ -115,7 +115,7 @@ extension ServerFlags {
         var admissionControlConfigFile: String?
         @Option(
             help: ArgumentHelp(
-                "Whether to skip webhooks whose pods are all on simulated nodes, with a warning to the client."
+                "Whether to skip webhooks whose ready pods this server simulates, with a warning to the client."
                     + " Simulated nodes run no containers, so calls to such webhooks would fail."))
         var skipSimulatedWebhooks = true
     }

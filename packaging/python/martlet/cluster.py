@@ -38,7 +38,7 @@ class Cluster:
         strict: Whether pods that a kubelet would not start stay pending. By default they do, except in a twin.
         apply: Files and directories with manifests.
         faults: Clients whose user name or User-Agent begins with this get API faults, which `log` lists.
-            `stop` fails if there was no such client.
+            `stop` fails if none was injected.
         fault_seed: Selects the faults. Run six consecutive seeds.
         flags: Further flags of `martlet dev`, such as `["--node-cpu", "16"]`.
         timeout: Seconds that the start and the stop may take.
@@ -142,7 +142,7 @@ class Cluster:
         """Stops the cluster and removes its files. Does nothing if it is stopped.
 
         Raises:
-            ClusterError: The control plane had exited early or did not stop in time, or `faults` matched no client.
+            ClusterError: The control plane had exited early or did not stop in time, or `faults` injected none.
         """
         __tracebackhide__ = True
         if self._log.closed:

@@ -52,7 +52,7 @@ def _isolate(config: pytest.Config) -> Isolation:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
-        "markers", "martlet(nodes=3, strict=False, apply=[], faults=None, fault_seed=None, flags=[]): "
+        "markers", "martlet(nodes=3, strict=True, apply=[], faults=None, fault_seed=None, flags=[]): "
         "settings of the test's Martlet cluster")
 
 

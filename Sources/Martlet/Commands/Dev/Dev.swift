@@ -46,7 +46,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     var listen = "127.0.0.1:0"
     @Flag(
         help: ArgumentHelp(
-            "Add the context martlet to kubectl's kubeconfig file and make it the current context. It is removed at the"
+            "Add a new context to kubectl's kubeconfig file and make it the current context. It is removed at the"
                 + " end."))
     var mergeKubeconfig = false
     @OptionGroup var source: TwinSource
