@@ -68,8 +68,8 @@ def test_a_restore_replaces_what_the_copy_has(tmp_path, etcd, server, revision):
 def test_a_restore_is_noticed_behind_a_proxy(tmp_path, etcd, revision):
     etcd = etcd()
     address = f"127.0.0.1:{free_ports(1)[0]}"
-    words = ["grpc-proxy", "start", "--endpoints", etcd.urls, "--listen-addr", address, "--advertise-client-url", address]
-    words += ["--data-dir", tmp_path / "proxy"]
+    words = ["grpc-proxy", "start", "--endpoints", etcd.urls, "--listen-addr", address]
+    words += ["--advertise-client-url", address, "--data-dir", tmp_path / "proxy"]
     with open_log(tmp_path / "proxy.txt") as log:
         proxy = subprocess.Popen([etcd.programs / "etcd", *words], stdout=log, stderr=log)
     try:
