@@ -101,7 +101,8 @@ def test_nothing_acts_on_disabled_resources_and_other_work_continues(tmp_path):
 
 
 def test_tls_12_has_the_cipher_suites_of_go(tmp_path):
-    authority = make_authority(tmp_path, "ca")
+    (tmp_path / "data/pki").mkdir(parents=True)
+    authority = make_authority(tmp_path / "data/pki", "ca")
     certificate, key = sign(tmp_path, authority, "server", "/CN=a", "subjectAltName=IP:127.0.0.1")
     files = (f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}")
     plane = ControlPlane(tmp_path, *API_ONLY, *files).start()

@@ -1,6 +1,7 @@
 """A CA that is taken out of its file."""
 
 import re
+import shutil
 import signal
 
 import pytest
@@ -20,6 +21,9 @@ def test_a_removed_ca_is_not_trusted_despite_damage_and_a_new_one_is_published(t
     bundle.write_text(old)
     client = sign(tmp_path, removed, "client", "/CN=front-proxy-client", "extendedKeyUsage=clientAuth")
     key, certificate = make_key_and_certificate(tmp_path, "serving")
+    (tmp_path / "data/pki").mkdir(parents=True)
+    shutil.copy(certificate, tmp_path / "data/pki/ca.crt")
+    shutil.copy(key, tmp_path / "data/pki/ca.key")
     plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler", flag, bundle,
                          "--tls-cert-file", certificate, "--tls-private-key-file", key).start()
 
