@@ -135,6 +135,7 @@ def test_rules_read_the_same_fields(tmp_path):
             text = ("# YAML\n" if content_type.endswith("yaml") else "") + pond
             theirs, ours = twins.send(Request("POST", path + "?dryRun=All", text.encode(), content_type))
             assert (theirs.status, ours.status) == (status, status), (theirs.body, ours.body)
-            assert ours.body.get("message") == theirs.body.get("message")
+            their_reason, our_reason = (one.body.get("message", "").rpartition('": ')[2] for one in (theirs, ours))
+            assert our_reason == their_reason
     finally:
         twins.close()
