@@ -67,6 +67,9 @@ package struct ServedRecord: Codable, Equatable, Sendable {
         try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: Self.path(in: directory))
     }
 
+    /// Lets a directory serve a store whose cluster has no keys yet.
+    package static func acceptNewCluster(in directory: String) throws { try ServedRecord().write(in: directory) }
+
     /// Lets a directory serve the store that a command has just created in it, but not with generated keys.
     ///
     /// - Parameter isEncrypted: Whether the store has encrypted objects; nil if that has not changed.

@@ -188,6 +188,7 @@ struct Twin {
                 ReceivedChange(key: key, value: value, createRevision: revision, modRevision: revision, version: 1))
         }
         _ = try store.finish()
+        try ServedRecord.acceptNewCluster(in: settings.dataDirectory)
         entries = [:]
         settings.nodeTemplate.copied = nodes
         settings.admission.isIsolated = true
