@@ -150,6 +150,23 @@ def test_a_backup_can_be_inspected_without_its_keys_and_then_still_needs_them(tm
     martlet("store", "status", "--kubeconfig", plane.kubeconfig)
 
 
+@pytest.mark.parametrize("remedy", ["copy", "accept"])
+def test_a_new_machine_needs_the_keys_of_the_cluster_in_etcd(tmp_path, etcd, remedy):
+    urls = etcd().urls
+    old = ControlPlane(tmp_path, "--etcd-servers", urls).start()
+    eventually(lambda: old.get("/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt")["data"])
+    assert old.stop() == 0
+    (tmp_path / "new").mkdir()
+    plane = ControlPlane(tmp_path / "new", "--etcd-servers", urls)
+    for _ in range(2):
+        assert "is not the CA that the clients of the cluster in etcd trust" in (message := refusal(plane))
+    if remedy == "copy":
+        shutil.copytree(old.data / "pki", plane.data / "pki", dirs_exist_ok=True)
+    else:
+        subprocess.run(message.split("run: ")[1], shell=True, check=True)
+    assert plane.start().stop() == 0
+
+
 def test_a_restored_cluster_rejects_the_keys_of_another(tmp_path):
     """The package starts a new cluster on the machine that the snapshot is then restored on."""
     old = ControlPlane(tmp_path, *API_ONLY).start()

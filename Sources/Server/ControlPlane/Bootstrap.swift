@@ -51,6 +51,20 @@ struct Bootstrap {
         }
     }
 
+    /// The CAs that the cluster has told its pods to trust; empty if there are none, or they cannot be read.
+    func publishedAuthorities() async throws -> [UInt8] {
+        try await untilWritable { () throws(APIError) -> [UInt8] in
+            do throws(APIError) {
+                let found = try await client.get(
+                    CoreV1.ConfigMap.self, namespace: "kube-system", name: "kube-root-ca.crt")
+                return Array((found.data["ca.crt"] ?? "").utf8)
+            } catch {
+                guard error.isNotFound || error.isUnreadableObject else { throw error }
+                return []
+            }
+        }
+    }
+
     /// Creates the objects that don't depend on the server's address. Returns the Service CIDR, which the registry uses
     /// from now on, and whether it is assumed because the stored one cannot be read.
     func createObjects(_ registry: Registry) async throws -> (range: ServiceRange, isAssumed: Bool) {

@@ -82,6 +82,7 @@ package struct ControlPlane {
         let recorded = directory.rules.record.cluster
         let found = try await bootstrap.cluster(recorded: recorded)
         if found.uid != nil || !found.exists { try directory.rules.check(cluster: found.uid) }
+        try await directory.check(identity) { try await bootstrap.publishedAuthorities() }
         let (range, isRangeAssumed) = try await bootstrap.createObjects(registry)
         try directory.record(cluster: await bootstrap.cluster(recorded: recorded).uid, keys, backend.store)
         if settings.expectsRealNodes {

@@ -12,6 +12,8 @@ struct DataDirectory: Sendable {
     private let settings: Settings
     /// The keys of an inspection never become the cluster's, and the next start applies the same rules again.
     private let isInspection: Bool
+    /// Whether the directory is new on etcd, so that its keys may not be the cluster's, and nobody has accepted that.
+    private let hasUnconfirmedKeys: Bool
     /// False for a kube-apiserver with given certificates: its directory is temporary, and has no keys of the cluster.
     private let keepsRecord: Bool
     /// Nil until the server serves.
@@ -35,8 +37,10 @@ struct DataDirectory: Sendable {
             isNameGiven: settings.isNameGiven, usesEtcd: settings.etcd != nil,
             hasEncryptionFile: settings.encryption != nil, isSigningKeyGiven: settings.serviceAccountSigningKey != nil,
             isProxyCertificateGiven: settings.frontProxy?.identity != nil)
-        isInspection = rules.isInspection(
-            servesOnlyAPI: !settings.runsControllers && !settings.runsScheduler, exists: Files.exists)
+        let servesOnlyAPI: Bool = !settings.runsControllers && !settings.runsScheduler
+        isInspection = rules.isInspection(servesOnlyAPI: servesOnlyAPI, exists: Files.exists)
+        hasUnconfirmedKeys =
+            rules.usesEtcd && !servesOnlyAPI && record.backend == nil && !Files.exists(ServedRecord.path(in: path))
         try rules.checkStorage()
         if isInspection {
             logger.warning(
@@ -57,12 +61,23 @@ struct DataDirectory: Sendable {
     func check(_ keys: SharedKeys, _ identity: ClusterIdentity?, _ tokenKeys: TokenKeys) throws {
         if let identity, !isInspection, rules.record.restoredKeys != nil {
             try rules.checkRestoredKeys(
-                authorities: Certificate.all(pem: identity.authorityPEM).map {
-                    try ClusterKeys.fingerprint($0.publicKey)
-                },
+                authorities: Self.fingerprints(pem: identity.authorityPEM),
                 tokenKeys: tokenKeys.accepted(settings).map(ClusterKeys.fingerprint))
         }
         if let warning = try rules.checkSigningKey(accepted: keys.tokenKeys) { logger.warning("\(warning)") }
+    }
+
+    /// - Parameter publishedPEM: Returns the CAs that the cluster's pods trust, which may be none.
+    func check(_ identity: ClusterIdentity?, publishedPEM: () async throws -> [UInt8]) async throws {
+        guard hasUnconfirmedKeys, let identity else { return }
+        let published: [UInt8] = try await publishedPEM()
+        guard !published.isEmpty else { return }
+        try rules.check(
+            authorities: Self.fingerprints(pem: identity.authorityPEM), published: Self.fingerprints(pem: published))
+    }
+
+    private static func fingerprints(pem: [UInt8]) throws -> [String] {
+        try Certificate.all(pem: pem).map { try ClusterKeys.fingerprint($0.publicKey) }
     }
 
     /// Call this before clients can connect.

@@ -75,6 +75,14 @@ struct StartRules: Sendable {
             && !exists(directory + "/pki")
     }
 
+    /// Checks the CAs of a new directory against those that the cluster in etcd has published to its pods.
+    func check(authorities: [String], published: [String]) throws(StartRefusal) {
+        guard !published.isEmpty, Set(published).isDisjoint(with: authorities) else { return }
+        throw .file(
+            "\(path(of: .authority)) is not the CA that the clients of the cluster in etcd trust: replace pki/ with that "
+                + "of another server or a backup. To use the new keys, \(override)")
+    }
+
     func path(of file: ServedRecord.KeyFile) -> String { "\(directory)/pki/\(file.rawValue)" }
 
     /// Returns nil if no client would notice.
