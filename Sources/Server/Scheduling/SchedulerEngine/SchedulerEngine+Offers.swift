@@ -120,6 +120,7 @@ extension SchedulerEngine {
     }
 
     private func firstCandidate(of lane: Backlog.Lane) -> Candidate? {
+        guard lane.smallest.key.demand.volumes?.mayFit(table.freeVolumes) ?? true else { return nil }
         let mayPreempt: Bool = outranksPods(lane.smallest)
         var largest = Backlog.Size()
         var offered: [Offer] = []

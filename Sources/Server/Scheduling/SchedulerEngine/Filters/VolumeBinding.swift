@@ -14,6 +14,11 @@ extension VolumeDemand {
         return reasons
     }
 
+    /// False if a claim can get a volume on no node.
+    func mayFit(_ free: FreeVolumes) -> Bool {
+        missing.allSatisfy { $0.provisioning != nil || $0.request.map(free.mayMatch) ?? true }
+    }
+
     enum Shortage: Error { case noVolume, noStorage }
 
     /// Returns the volume for each missing one, in their order; nil for a volume that must be made.

@@ -31,18 +31,27 @@ struct FreeVolumes {
         }
     }
 
+    /// False if no volume is large enough and has the rarest label that the request requires.
+    func mayMatch(_ request: MissingVolume.Request) -> Bool {
+        index.best(for: request.traits, hints: request.hints) { _ in true } != nil
+    }
+
     /// Returns the best volume that a node reaches.
     func best(for request: MissingVolume.Request, on node: NodeDescription, except: [String?]) -> String? {
         guard !byName.isEmpty else { return nil }
         var near: [VolumeIndex.Tag] = [.anyNode]
         for key in nodeKeys.keys { if let value = node.labels[key] { near.append(.nodeLabel(key, value)) } }
-        var hints: [[VolumeIndex.Tag]] = [near]
-        for requirement in request.selector.requirements where requirement.operator == .in {
-            hints.append(requirement.values.map { .label(requirement.key, $0) })
-        }
-        return index.best(for: request.traits, hints: hints) { name in
+        return index.best(for: request.traits, hints: [near] + request.hints) { name in
             guard let volume = byName[name], !except.contains(name) else { return false }
             return request.selector.accepts(volume.labels) && volume.nodes?.matches(node) ?? true
+        }
+    }
+}
+
+extension MissingVolume.Request {
+    fileprivate var hints: [[VolumeIndex.Tag]] {
+        selector.requirements.compactMap { requirement in
+            requirement.operator == .in ? requirement.values.map { .label(requirement.key, $0) } : nil
         }
     }
 }
