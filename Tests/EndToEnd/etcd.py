@@ -120,6 +120,8 @@ class Etcd:
                 process.wait()
 
 
-def serve(folder, etcd, *flags):
+def serve(folder, etcd, *flags, keys_of=None):
     folder.mkdir(exist_ok=True)
+    if keys_of:
+        shutil.copytree(keys_of.data / "pki", folder / "data/pki")
     return ControlPlane(folder, "--etcd-servers", etcd.urls, *flags).start()

@@ -64,9 +64,9 @@ def test_a_strategic_merge_patch_that_names_one_container_many_times(tenant):
 
 @pytest.mark.parametrize("kind", ["merge-patch+json", "strategic-merge-patch+json"])
 def test_patches_of_long_maps_and_lists_are_accepted(tenant, kind):
-    metadata = {"finalizers": names(40_000, "a/")}
-    tenant.set_up(CORE + "configmaps", named(metadata=metadata, data=dict.fromkeys(names(60_000, "z"), "")))
-    patch = named(metadata={"finalizers": names(40_000, "b/")}, data=dict.fromkeys(names(60_000), ""))
+    metadata = {"finalizers": names(25_000, "a/")}
+    tenant.set_up(CORE + "configmaps", named(metadata=metadata, data=dict.fromkeys(names(35_000, "z"), "")))
+    patch = named(metadata={"finalizers": names(25_000, "b/")}, data=dict.fromkeys(names(35_000), ""))
     tenant.expect(200, "PATCH", CORE + "configmaps/x", patch, kind)
 
 

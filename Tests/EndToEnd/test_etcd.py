@@ -55,7 +55,8 @@ def test_objects_are_in_etcd_as_kubernetes_has_them(tmp_path, etcd, version):
     # All is there after a start, whether the copy is or not.
     assert plane.stop() == 0
     assert serve(tmp_path / "a", etcd).get("/apis/example.com/v1/trees")["items"][0]["spec"] == {"height": 12}
-    assert serve(tmp_path / "b", etcd).get("/apis/example.com/v1/trees")["items"][0]["spec"] == {"height": 12}
+    other = serve(tmp_path / "b", etcd, keys_of=plane)
+    assert other.get("/apis/example.com/v1/trees")["items"][0]["spec"] == {"height": 12}
 
 
 def test_lists_by_label_follow_other_writers(tmp_path, etcd):
@@ -370,7 +371,7 @@ def test_secrets_are_encrypted_as_kubernetes_does_it(tmp_path, etcd):
     assert plane.stop() == 0
     # A server that has never seen the object knows as well that its key is an old one.
     write(keys, "two", "one", identity=True)
-    plane = serve(tmp_path / "b", etcd, *flags)
+    plane = serve(tmp_path / "b", etcd, *flags, keys_of=plane)
     kubectl = Kubectl(plane)
     kubectl("replace", "-f", "-", stdin=kubectl("get", "secret", "s", "-o", "json"))
     assert stored().startswith(b"k8s:enc:aesgcm:v1:two:")

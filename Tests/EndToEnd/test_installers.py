@@ -509,6 +509,7 @@ def test_the_garbage_collector_and_provisioning_can_be_turned_off(cluster):
     cluster.must("POST", f"{core}/configmaps", {"metadata": {"name": "a", "ownerReferences": [owner]}})
     host_paths = {"metadata": {"name": "a"}, "provisioner": "martlet.dev/host-path"}
     cluster.must("POST", "/apis/storage.k8s.io/v1/storageclasses", host_paths)
+    cluster.must("POST", "/api/v1/nodes", {"metadata": {"name": "a"}})
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
     claims = f"{core}/persistentvolumeclaims"
     cluster.must("POST", claims, {"metadata": {"name": "a"}, "spec": claim | {"storageClassName": "a"}})

@@ -13,6 +13,7 @@ from plane import ControlPlane
 from production import audit_and_encryption
 from readable import check_collection, check_readable, delete_all, send
 from seeds import seeds
+from store_commands import permit_new_keys
 from tenants import CORE, DEFINITIONS, THINGS, definition
 from waiting import eventually
 
@@ -110,6 +111,7 @@ def test_what_a_release_has_stored_and_could_not_read(tmp_path):
     with tarfile.open(pathlib.Path(__file__).parent / "released/extremes.tar.xz") as files:
         files.extraction_filter = lambda member, _: member
         files.extractall(plane.data)
+    permit_new_keys(plane.data)
     paths = [CORE + "pods/never", THINGS + "/deep", THINGS + "/plain", DEFINITIONS + "/things.deep.example.com"]
     assert [one["status"] for one in check_collection(plane.start(), THINGS)] == [{"seen": -1}] * 2
     check_readable(plane, paths)
