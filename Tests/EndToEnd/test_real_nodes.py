@@ -190,9 +190,13 @@ def test_no_other_directory_is_deleted(cluster, path):
 
 
 def test_claims_that_name_no_usable_node(cluster):
-    cluster.add_class("early")
-    before = cluster.claim("before", storageClassName="early")
-    assert "hostPath" in eventually(lambda: cluster.plane.get(f"{VOLUMES}/{before}"))["spec"]
+    # Versions up to 0.5.0 have made such a volume in a cluster without nodes.
+    before = "pvc-untied"
+    metadata = {"name": before, "annotations": {"pv.kubernetes.io/provisioned-by": "martlet.dev/host-path"}}
+    cluster.send("POST", VOLUMES, {"metadata": metadata, "spec": {
+        "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"],
+        "claimRef": {"namespace": "default", "name": "before"},
+        "hostPath": {"path": f"/var/lib/martlet/volumes/{before}", "type": "DirectoryOrCreate"}}})
     for name in "ab":
         cluster.add_node(name)
     term = {"matchLabelExpressions": [{"key": "kubernetes.io/hostname", "values": ["host-b"]}]}

@@ -1,5 +1,6 @@
 """Simulated nodes in a cluster with several members, which ask for different numbers of them."""
 import pathlib
+import shutil
 from collections.abc import Iterator
 
 import pytest
@@ -30,7 +31,9 @@ def planes(request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> Iterator[l
     for plane, count in zip(planes, COUNTS, strict=True):
         plane.flags += ("--simulated-nodes", str(count))
     if request.param == "etcd":
-        for plane in planes:
+        planes[0].start()
+        for plane in planes[1:]:
+            shutil.copytree(planes[0].data / "pki", plane.data / "pki")
             plane.start()
     else:
         members.start()
