@@ -34,70 +34,73 @@ struct InvalidTextTests {
         #"{"apiVersion":"v1","kind":"\#(kind)","metadata":{"name":"x"\#(metadata)},\#(rest)}"#
     }
 
+    /// How often the stored object has the invalid byte.
+    private func invalidCount(at path: String, in world: World) async throws -> Int {
+        let response = await world.server.respond(
+            to: APIRequest(
+                method: "GET", target: "\(Self.core)/\(path)",
+                headers: HeaderFields([("accept", MediaType.protobuf.rawValue)]),
+                credentials: Credentials(authorization: "Bearer admin"), body: { () throws(APIError) in [] }))
+        guard case .bytes(let bytes) = response.body else { throw WorldError(what: "the response is a stream") }
+        let mark: [UInt8] = [0xff] + "!text".utf8
+        return bytes.indices.count { bytes[$0...].starts(with: mark) }
+    }
+
     @Test(
-        "are rejected wherever they are, in REST and in bulk operations",
+        "are stored wherever they are, and outlast other changes",
         arguments: [
-            ("secrets", object("Secret", #""stringData":{"k":"~!"}"#), "stringData"),
-            ("configmaps", object("ConfigMap", #""data":{"~!":"v"}"#), "data"),
+            ("secrets", object("Secret", #""stringData":{"k":"~!text"}"#)),
+            ("configmaps", object("ConfigMap", #""data":{"k":"~!text"}"#)),
+            ("configmaps", object("ConfigMap", metadata: #","annotations":{"a":"~!text"}"#, #""data":{}"#)),
+            ("pods", object("Pod", #""spec":{"containers":[{"name":"c","image":"i","args":["a","~!text"]}]}"#)),
             (
-                "configmaps", object("ConfigMap", metadata: #","annotations":{"a":"~!"}"#, #""data":{}"#),
-                "metadata.annotations"
+                "events",
+                object("Event", #""involvedObject":{"kind":"Pod","namespace":"a","name":"x"},"message":"~!text""#)
             ),
-            (
-                "pods", object("Pod", #""spec":{"containers":[{"name":"c","image":"i","args":["a","~!"]}]}"#),
-                "spec.containers.args"
-            ),
-            (
-                "services", object("Service", #""spec":{"ports":[{"port":1,"targetPort":"~!"}]}"#),
-                "spec.ports.targetPort"
-            ),
-        ])
-    func rejected(resource: String, json: String, field: String) async throws {
+        ], ["rest", "bulk", "bulk without an envelope"])
+    func stored(sent: (resource: String, json: String), way: String) async throws {
         let world = try await World()
-        let expected: String = "\(field) has text that is not UTF-8, which Martlet cannot store"
-        // A repeated create may follow a recipe.
-        for _ in 0..<4 {
-            let answer = try await send("POST", resource, json, to: world)
-            #expect(answer.status == 400 && answer["message"]?.hasPrefix(expected) == true)
-        }
-        for isEnveloped in [true, false] {
+        if way == "rest" {
+            let answer = try await send("POST", sent.resource, sent.json, to: world)
+            #expect(answer.status == 201 && answer.warnings.isEmpty)
+        } else {
             var request = ObjectRequest(
                 caller: UserInfo(name: "admin", groups: ["system:masters"]),
                 target: RequestTarget(
-                    verb: "create", apiVersion: "v1", resource: resource, namespace: "a", name: nil, subresource: nil,
-                    query: QueryParameters([])), parameters: QueryParameters([]))
+                    verb: "create", apiVersion: "v1", resource: sent.resource, namespace: "a", name: nil,
+                    subresource: nil, query: QueryParameters([])), parameters: QueryParameters([]))
             request.mediaType = MediaType.protobuf.rawValue
-            request.body = try protobuf(json, isEnveloped: isEnveloped)
-            guard case .refused(_, let error, _) = await world.server.respond(toAtomic: [request], isDryRun: false)
-            else { throw WorldError(what: "the object was stored") }
-            #expect(error.message.hasPrefix(expected))
+            request.body = try protobuf(sent.json, isEnveloped: way == "bulk")
+            _ = await world.server.respond(toAtomic: [request], isDryRun: false)
         }
+        let path: String = "\(sent.resource)/x"
+        #expect(try await invalidCount(at: path, in: world) == 1)
+        let change: String = #"{"metadata":{"annotations":{"b":"c"},"finalizers":["a.b/c"]}}"#
+        try await world.must(.merge("\(Self.core)/\(path)", change))
+        try await world.must(.delete("\(Self.core)/\(path)"))
+        #expect(try await invalidCount(at: path, in: world) == 1)
     }
 
-    @Test("get a warning in a status, an Event, and an object that is being deleted")
-    func reported() async throws {
+    @Test("are stored in a status, and shown in JSON as U+FFFD")
+    func status() async throws {
         let world = try await World()
         try await world.pod("x")
-        let status = try await send(
-            "PUT", "pods/x/status", Self.object("Pod", #""status":{"message":"~!"}"#), to: world)
-        #expect(status["status.message"] == "\u{fffd}!")
-        let subject: String = #""involvedObject":{"kind":"Pod","namespace":"a","name":"x"},"message":"~!""#
-        let event = try await send("POST", "events", Self.object("Event", subject), to: world)
-        #expect(event["message"] == "\u{fffd}!")
+        let json: String = Self.object("Pod", #""status":{"message":"~!text"}"#)
+        #expect(try await send("PUT", "pods/x/status", json, to: world)["status.message"] == "\u{fffd}!text")
+        #expect(try await invalidCount(at: "pods/x", in: world) == 1)
+    }
 
-        try await world.must(
-            .post(
-                "\(Self.core)/configmaps",
-                Self.object("ConfigMap", metadata: #","finalizers":["a.b/c"]"#, #""data":{}"#)))
-        let data: String = #""data":{"a":"~!"}"#
-        #expect(try await send("PUT", "configmaps/x", Self.object("ConfigMap", data), to: world).status == 400)
-        try await world.must(.delete("\(Self.core)/configmaps/x"))
-        let time: String = try await world.must(.get("\(Self.core)/configmaps/x"))["metadata.deletionTimestamp"] ?? ""
-        let deletion: String = #","deletionTimestamp":"\#(time)","deletionGracePeriodSeconds":0"#
-        let released = try await send(
-            "PUT", "configmaps/x", Self.object("ConfigMap", metadata: deletion, data), to: world)
-        #expect(try await world.ask(.get("\(Self.core)/configmaps/x")).status == 404)
-        for answer in [status, event, released] { #expect(answer.warnings.contains { $0.contains("is not UTF-8") }) }
+    @Test("have their length in bytes", arguments: [(0, 201), (1, 422)])
+    func length(excess: Int, status: Int) async throws {
+        let text: String = "~!" + String(repeating: "a", count: 256 * 1024 - 3 + excess)
+        let json: String = Self.object("ConfigMap", metadata: #","annotations":{"a":"\#(text)"}"#, #""data":{}"#)
+        #expect(try await send("POST", "configmaps", json, to: World()).status == status)
+    }
+
+    @Test("are no valid names, and are quoted as in Go")
+    func names() async throws {
+        let answer = try await send("POST", "configmaps", Self.object("ConfigMap", #""data":{"~!":"v"}"#), to: World())
+        #expect(answer.status == 422 && answer["message"]?.contains(#""\xff!""#) == true)
     }
 
     @Test("are not confused with the replacement character")

@@ -53,6 +53,12 @@ def protobuf(cluster, path, body=None):
     return content
 
 
+def kept_count(server, path, folder):
+    """How often a server's protobuf of an object has the bytes."""
+    server.curl(f"{DEFAULT}/{path}", "-H", f"Accept: {PROTOBUF}", "-o", folder / "response")
+    return (folder / "response").read_bytes().count(NOT_UTF8)
+
+
 def run(*words, stdin=b"", status=0):
     done = subprocess.run([BIN / words[0], *words[1:]], input=stdin, capture_output=True, timeout=PATIENCE_SECONDS)
     assert done.returncode == status, done.stderr.decode()
@@ -178,32 +184,30 @@ def test_a_server_reads_the_same_on_etcd_and_after_an_import(cluster, tmp_path):
     for server in on_etcd.start(), imported.start():
         for path in ODD:
             assert content(server.get(f"{DEFAULT}/{path}")) == content(cluster.get(f"{DEFAULT}/{path}"))
+            assert kept_count(server, path, tmp_path) == 2
         assert len(server.get("/api/v1/pods")["items"]) == LARGE_PODS + 1
     odd, patch = f"{DEFAULT}/configmaps/odd", ("-X", "PATCH", "-H", "Content-Type: application/merge-patch+json", "-d")
+    for server in on_etcd, imported:
+        for labels in '{"a": "b"}', "null":
+            assert server.curl(odd, *patch, f'{{"metadata": {{"labels": {labels}}}}}')[0] == 200
+        assert kept_count(server, "configmaps/odd", tmp_path) == 2
+    assert protobuf(cluster, odd).count(NOT_UTF8) == 2
     assert imported.curl(odd, *patch, '{"metadata": {"finalizers": ["example.com/a"]}}')[0] == 200
     assert imported.curl(odd, "-X", "DELETE")[0] == 200
     assert imported.curl(odd, *patch, '{"metadata": {"finalizers": null}}')[0] == 200
     assert imported.curl(odd)[0] == 404
 
 
-def test_a_migration_check_names_text_that_is_not_utf8(cluster):
-    identity = [flag for flag in cluster.server_flags() if flag.startswith(("--etcd-c", "--etcd-k"))]
-    keys = f"--encryption-provider-config={cluster.folder}/keys.json"
-    report = run("martlet", "migrate", "check", "--etcd", cluster.etcd.urls, *identity, keys, status=1)
-    assert re.findall(r"(\S+) +has text that is not UTF-8", report) == [
-        "/registry/configmaps/default/odd",
-        "/registry/pods/default/odd",
-    ]
-
-
-def test_a_server_stores_text_that_is_not_utf8_only_in_an_event(cluster, plane, tmp_path):
-    for resource, status in ("configmaps", 400), ("events", 201):
+def test_a_server_stores_text_that_is_not_utf8(cluster, plane, tmp_path):
+    for resource in "configmaps", "events":
         (tmp_path / "body").write_bytes(odd_objects()[resource])
         flags = ("-H", f"Content-Type: {PROTOBUF}", "--data-binary", f"@{tmp_path}/body")
-        assert plane.curl(f"{DEFAULT}/{resource}", *flags)[0] == status
-    ours, theirs = plane.get(f"{DEFAULT}/events/odd"), cluster.get(f"{DEFAULT}/events/odd")
-    assert ours["metadata"]["annotations"] == theirs["metadata"]["annotations"]
-    assert {**ours, "metadata": None} == {**theirs, "metadata": None}
+        assert plane.curl(f"{DEFAULT}/{resource}", *flags)[0] == 201
+        ours, theirs = plane.get(f"{DEFAULT}/{resource}/odd"), cluster.get(f"{DEFAULT}/{resource}/odd")
+        assert ours["metadata"]["annotations"] == theirs["metadata"]["annotations"]
+        assert {**ours, "metadata": None} == {**theirs, "metadata": None}
+        assert kept_count(plane, f"{resource}/odd", tmp_path) == 2
+        assert plane.curl(f"{DEFAULT}/{resource}/odd", "-X", "DELETE")[0] == 200
 
 
 @pytest.mark.parametrize("command", ["submit", "apply"])

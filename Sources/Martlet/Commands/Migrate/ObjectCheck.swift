@@ -58,10 +58,6 @@ struct ObjectCheck {
         let key = String(decoding: entry.key, as: UTF8.self)
         let prefix = String(decoding: objects.keys.prefix, as: UTF8.self)
         let folder: Substring = key.dropFirst(prefix.count).prefix { $0 != "/" }
-        // Events, which have leases, often quote a program's output.
-        if translation.hasReplacedText, entry.lease == 0 {
-            invalid.append(Finding(.fails, key, EtcdObjects.Translation.replacedText))
-        }
         var reason: String?
         switch translation.problem {
         case nil:

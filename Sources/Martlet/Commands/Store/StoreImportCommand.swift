@@ -126,12 +126,7 @@ struct ImportedObjects {
         guard let translation = objects.stored(.init(key: entry.key, value: entry.value)) else { return }
         var stored = translation.entry
         switch translation.problem {
-        case nil:
-            objectCount += 1
-            if translation.hasReplacedText, entry.lease == 0 {
-                LogOutput.writeLine(
-                    "\(String(decoding: entry.key, as: UTF8.self)) \(EtcdObjects.Translation.replacedText)")
-            }
+        case nil: objectCount += 1
         case .encrypted: return unreadable.add(entry.key, .encrypted)
         case .undecodable(let reason): return unreadable.add(entry.key, .undecodable(reason))
         case let problem?:

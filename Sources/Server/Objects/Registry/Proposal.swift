@@ -36,8 +36,6 @@ struct Proposal: Sendable {
     var current: CurrentObject?
     var origin: WriteOrigin
     var sent: SentDetails
-    /// As ``DecodedObject/replacedField``.
-    var replacedField: String?
     /// The uid of the object to create; nil for a random one.
     var uid: String?
     /// The bits from which the names for `generateName` follow; nil unless the client may repeat the create.

@@ -35,7 +35,6 @@ extension Registry {
     /// type.
     func proposal(in operation: Operation) throws(APIError) -> Proposal {
         var proposal: Proposal = try decodeServed(operation)
-        try operation.checkText(of: proposal.object, replacedIn: proposal.replacedField)
         operation.audit?.record(request: proposal.object)
         if let conversion = operation.conversion { proposal.object = conversion.stored(proposal.object) }
         return proposal

@@ -40,10 +40,6 @@ extension EtcdFollower {
         }
         // The registry reports unreadable objects.
         if translation.problem == .unknownKind, entry.lease == 0 { reportUnknown(entry.key, .unknownKind) }
-        // Events, which have leases, often quote a program's output.
-        if translation.hasReplacedText, entry.lease == 0 {
-            settings.report("\(String(decoding: entry.key, as: UTF8.self)) \(EtcdObjects.Translation.replacedText)")
-        }
         return translation.entry.key.count <= StoreLimits.keyBytesMax ? translation : nil
     }
 

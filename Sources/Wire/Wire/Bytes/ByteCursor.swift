@@ -60,22 +60,6 @@ internal import Glibc
 
     func array(_ range: Range<Int>) -> [UInt8] { unsafe Array(buffer(range)) }
 
-    /// The text of a protobuf string, which can have any bytes in Kubernetes. As in Kubernetes' JSON, each byte that is
-    /// not UTF-8 becomes U+FFFD.
-    func string(_ range: Range<Int>) -> String { isUTF8(range) ? repairedString(range) : replacingEachByte(range) }
-
-    @inline(never)
-    private func replacingEachByte(_ range: Range<Int>) -> String {
-        var bytes: [UInt8] = []
-        var index: Int = range.lowerBound
-        while index < range.upperBound {
-            let length: Int = self[index] < 0x80 ? 1 : utf8Length(at: index, end: range.upperBound)
-            if length == 0 { bytes += "\u{fffd}".utf8 } else { unsafe bytes += buffer(index..<index + length) }
-            index += max(length, 1)
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
     /// The text of a range, with U+FFFD in place of invalid UTF-8.
     func repairedString(_ range: Range<Int>) -> String {
         unsafe String(decoding: buffer(range), as: UTF8.self)
@@ -125,7 +109,8 @@ internal import Glibc
         return index
     }
 
-    func isUTF8(_ range: Range<Int>) -> Bool {
+    /// Whether the bytes are UTF-8 that needs no ``StandIn``.
+    func isPlainText(_ range: Range<Int>) -> Bool {
         let bytes = unsafe buffer(range)
         var index = 0
         while index < bytes.count {
@@ -134,7 +119,7 @@ internal import Glibc
             } else if unsafe bytes[index] < 0x80 {
                 index += 1
             } else {
-                let length = utf8Length(at: range.lowerBound + index, end: range.upperBound)
+                let length = plainLength(at: range.lowerBound + index, end: range.upperBound)
                 guard length > 0 else { return false }
                 index += length
             }

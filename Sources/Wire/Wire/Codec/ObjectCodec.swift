@@ -9,8 +9,8 @@ public struct DecodedObject: Sendable {
     /// Whether a JSON or YAML body has its own kind and apiVersion.
     public var names: (kind: Bool, apiVersion: Bool) = (true, true)
     public var details: SentDetails = SentDetails()
-    /// The first field of a protobuf body with a string that is not UTF-8, such as `spec.containers.args`. The object has
-    /// U+FFFD for each invalid byte.
+    /// The first field of a protobuf body with a string that is not UTF-8, such as `spec.containers.args`. The object's
+    /// JSON has U+FFFD for each invalid byte.
     public var replacedField: String?
 }
 
@@ -113,18 +113,6 @@ extension ObjectCodec {
         -> Message
     {
         try ProtobufDecoder.decode(bytes, as: type)
-    }
-
-    /// Like ``message(_:as:)`` for a built-in kind, and returns ``DecodedObject/replacedField`` too.
-    public static func sentMessage(_ bytes: [UInt8], as type: MessageType) throws(ProtobufError)
-        -> (message: Message, replacedField: String?)
-    {
-        if bytes.count <= InputLimits.storedBytesMax, bytes.withCursor({ CanonicalForm.has($0, type) }) {
-            return (Message(bytes, EncodedPart(type.index, 0..<bytes.count)), nil)
-        }
-        return try bytes.withRawSpan { (span) throws(ProtobufError) in
-            try ProtobufDecoder.decode(span, 0..<bytes.count, as: type)
-        }
     }
 
     /// Throws what ``message(_:as:)`` would, but makes no message of valid bytes.

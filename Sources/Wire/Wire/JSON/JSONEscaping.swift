@@ -5,6 +5,7 @@ extension ByteWriter {
     /// Writes a string with quotes; `<`, `>`, `&`, U+2028 and U+2029 are escaped, and bytes that
     /// are not UTF-8 become `\ufffd`.
     mutating func appendJSON(_ text: String) {
+        if let bytes = text.restoredBytes { return bytes.withCursor { appendJSON($0, $0.position..<$0.end) } }
         var text = text
         text.withCursor { appendJSON($0, $0.position..<$0.end) }
     }

@@ -303,8 +303,8 @@ extension JSONSyntax {
     /// The text of a string, from its range with quotes.
     func text(_ range: Range<Int>) -> String {
         let inner = range.lowerBound + 1..<range.upperBound - 1
-        if cursor.contains(UInt8(ascii: "\\"), in: inner) { return unescaped(inner) }
-        return cursor.repairedString(inner)
+        let hasEscapes: Bool = cursor.contains(UInt8(ascii: "\\"), in: inner)
+        return (hasEscapes ? unescaped(inner) : cursor.repairedString(inner)).withStandIns
     }
 
     private func unescaped(_ inner: Range<Int>) -> String {

@@ -41,7 +41,7 @@ struct CanonicalForm {
     private func key(of field: TranscodePlan.Field, _ bytes: ByteCursor, _ depth: Int) -> Range<Int>? {
         var cursor = bytes
         guard cursor.skip(byte: 1 << 3 | WireType.lengthDelimited), let key = cursor.shortPart(),
-            cursor.isUTF8(key),
+            cursor.isPlainText(key),
             cursor.skip(byte: 2 << 3 | UInt8(field.kind.wireType)),
             isElement(field, &cursor, isZeroAllowed: true, isNullAllowed: true, depth), cursor.isAtEnd
         else { return nil }
@@ -79,7 +79,7 @@ struct CanonicalForm {
                 }
             }
             switch field.kind {
-            case .string: return cursor.isUTF8(part)
+            case .string: return cursor.isPlainText(part)
             case .bytes: return true
             case .message: return isMessage(cursor.subrange(part), Int(field.message), depth: depth + 1)
             default: return isSpecial(field.kind, cursor.subrange(part), isZeroAllowed: isZeroAllowed)
@@ -100,7 +100,7 @@ struct CanonicalForm {
         case .items:
             while !cursor.isAtEnd {
                 guard cursor.skip(byte: 1 << 3 | WireType.lengthDelimited), let text = cursor.shortPart(),
-                    cursor.isUTF8(text)
+                    cursor.isPlainText(text)
                 else { return false }
             }
             return true
@@ -113,7 +113,7 @@ struct CanonicalForm {
         case .intOrString:
             guard let sort = cursor.number(1), sort <= 1, let number = cursor.number(2), let text = cursor.only(3)
             else { return false }
-            if sort == 1 { return number == 0 && cursor.isUTF8(text) && (isZeroAllowed || !text.isEmpty) }
+            if sort == 1 { return number == 0 && cursor.isPlainText(text) && (isZeroAllowed || !text.isEmpty) }
             return text.isEmpty && Int32(exactly: Int64(bitPattern: number)) != nil && (isZeroAllowed || number != 0)
         default: return false
         }

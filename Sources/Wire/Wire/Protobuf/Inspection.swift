@@ -94,7 +94,7 @@ public struct Inspection: Sendable {
             return try walk(part, .message(type), depth + 1)
         }
         row.type = field.map { "\($0.kind)" } ?? (row.name == "key" ? "string" : "bytes")
-        if field?.kind != .bytes, part.isUTF8(range), case let text = part.string(range) {
+        if field?.kind != .bytes, part.isPlainText(range), case let text = part.string(range) {
             row.value = goQuoted(text.utf8)
         } else {
             row.value = "\(range.count) bytes: \(Inspection.hex(part, range))"

@@ -239,7 +239,7 @@ extension ProtobufDecoder {
 
     /// Returns whether a string is UTF-8, and notes if it is not.
     private mutating func checkText(_ range: Range<Int>, of bytes: ByteCursor) -> Bool {
-        if bytes.isUTF8(range) { return true }
+        if bytes.isPlainText(range) { return true }
         replaced = replaced ?? []
         return false
     }

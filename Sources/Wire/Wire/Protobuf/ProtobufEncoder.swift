@@ -27,7 +27,7 @@ enum ProtobufEncoder {
         case .map(let map) where field.isMap:
             for entry in map.entries {
                 let start = writer.beginField(field.number)
-                writer.appendField(1, entry.key)
+                encode(entry.key, 1, into: &writer)
                 encodeElement(entry.value, field, 2, into: &writer)
                 writer.endField(start)
             }
@@ -39,7 +39,7 @@ enum ProtobufEncoder {
         _ value: Value, _ field: Field, _ number: Int, into writer: inout ByteWriter
     ) {
         switch (field.kind, value) {
-        case (.string, .string(let text)): writer.appendField(number, text)
+        case (.string, .string(let text)): encode(text, number, into: &writer)
         case (.bool, .bool(let bool)): writer.appendField(number, varint: bool ? 1 : 0)
         case (.int32, .int(let int)), (.int64, .int(let int)):
             if field.kind == .int32, Int32(exactly: int) == nil { writer.hasIrregularValue = true }
@@ -72,6 +72,13 @@ enum ProtobufEncoder {
         }
     }
 
+    @inline(__always)
+    private static func encode(_ text: String, _ number: Int, into writer: inout ByteWriter) {
+        guard let bytes = text.restoredBytes else { return writer.appendField(number, text) }
+        writer.hasIrregularValue = true
+        writer.appendField(number, bytes)
+    }
+
     private static func encode(_ double: Double, _ number: Int, into writer: inout ByteWriter) {
         writer.appendField(number, fixed64: double.bitPattern)
     }
@@ -102,9 +109,9 @@ enum ProtobufEncoder {
         case (.intOrString, .string(let text)):
             writer.appendField(1, varint: 1)
             writer.appendField(2, varint: 0)
-            writer.appendField(3, text)
+            encode(text, 3, into: &writer)
         case (.items, .list(let list)):
-            for case .string(let text) in list { writer.appendField(1, text) }
+            for case .string(let text) in list { encode(text, 1, into: &writer) }
         default: preconditionFailure("\(field.name) does not hold what its schema says")
         }
         writer.endField(start)

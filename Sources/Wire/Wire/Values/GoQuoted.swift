@@ -4,7 +4,9 @@ import Encodings
 public func goQuoted(_ text: String) -> String {
     var result = "\""
     result.reserveCapacity(text.utf8.count + 2)
-    for scalar in text.unicodeScalars { result += scalar.quoted }
+    for scalar in text.unicodeScalars {
+        result += StandIn.byte(of: scalar).map { "\\x" + Hexadecimal.text(UInt64($0), digits: 2) } ?? scalar.quoted
+    }
     return result + "\""
 }
 

@@ -89,7 +89,7 @@ extension YAMLEvent {
             let value = unsafe UnsafeBufferPointer(start: data.value, count: data.length)
             let isImplicit = unsafe data.plain_implicit != 0
             content = .scalar(
-                unsafe String(decoding: value, as: UTF8.self), isImplicit: isImplicit)
+                unsafe String(decoding: value, as: UTF8.self).withStandIns, isImplicit: isImplicit)
             (anchor, tag) = unsafe (text(data.anchor), text(data.tag))
             if unsafe data.style == YAML_PLAIN_SCALAR_STYLE { style = .plain }
             if unsafe data.style == YAML_DOUBLE_QUOTED_SCALAR_STYLE { style = .doubleQuoted }

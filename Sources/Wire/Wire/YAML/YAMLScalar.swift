@@ -25,7 +25,7 @@ enum YAMLScalar: Equatable {
             guard case .success(let bytes) = Base64.decode(utf8: text.utf8) else {
                 throw YAMLScalarError(description: "!!binary value contains invalid base64 data")
             }
-            self = .string(String(decoding: bytes, as: UTF8.self))
+            self = .string(bytes.withCursor { $0.string(0..<bytes.count) })
         default: self = .string(text)
         }
     }

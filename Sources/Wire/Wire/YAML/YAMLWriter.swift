@@ -43,7 +43,9 @@ enum YAMLWriter {
         case .bool(let bool): emitter.scalar(bool ? "true" : "false", .plain)
         case .int(let int): emitter.scalar("\(int)", .plain)
         case .double(let double): emitter.scalar(YAMLWriter.text(double), .plain)
-        case .string(let text): emitter.scalar(text, emitter.isCompact ? .doubleQuoted : style(of: text))
+        case .string(let decoded):
+            let text: String = decoded.restoredBytes.map { String(decoding: $0, as: UTF8.self) } ?? decoded
+            emitter.scalar(text, emitter.isCompact ? .doubleQuoted : style(of: text))
         case .list(let list):
             emitter.beginSequence()
             for element in list { emit(element, &emitter) }

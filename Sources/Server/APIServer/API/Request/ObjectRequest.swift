@@ -216,12 +216,9 @@ extension Operation {
         guard bytes.count <= InputLimits.objectBytesMax else {
             throw .requestEntityTooLarge(bytesMax: InputLimits.objectBytesMax)
         }
-        let sent: (message: Message, replacedField: String?)
-        do throws(ProtobufError) { sent = try ObjectCodec.sentMessage(bytes, as: bodyType) } catch {
+        do throws(ProtobufError) { body = .tree(try ObjectCodec.message(bytes, as: bodyType)) } catch {
             throw .badRequest("the object provided cannot be handled as a \(bodyType.kind): \(error)")
         }
-        try checkText(of: sent.message, replacedIn: sent.replacedField)
-        body = .tree(sent.message)
     }
 
     private static let envelopeStart = Array("k8s\0".utf8)

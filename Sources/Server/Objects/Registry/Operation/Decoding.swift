@@ -67,9 +67,7 @@ package enum Decoding {
                 because:
                     "strict decoding error: \(decoded.issues.map(\.text).joined(separator: ", "))")
         }
-        var proposal = Proposal(decoded.object, sent: decoded.details)
-        proposal.replacedField = decoded.replacedField
-        return proposal
+        return Proposal(decoded.object, sent: decoded.details)
     }
 
     /// Removes fields that the schema of a custom kind does not have.

@@ -29,7 +29,7 @@ enum ConditionChecks {
                     + "regex used for validation is '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')")
         }
         if condition.reason.utf8.count > reasonBytesMax { errors.tooLong("reason", bytesMax: reasonBytesMax) }
-        if condition.message.utf8.count > messageBytesMax { errors.tooLong("message", bytesMax: messageBytesMax) }
+        if condition.message.wireCount > messageBytesMax { errors.tooLong("message", bytesMax: messageBytesMax) }
     }
 
     private static func isReason(_ text: String) -> Bool {

@@ -127,7 +127,7 @@ enum MetadataChecks {
                 errors.invalid("annotations", entry.key, Syntax.qualifiedName(entry.key.lowercased()))
             }
             byteCount += entry.key.utf8.count
-            if case .string(let text) = entry.value { byteCount += text.utf8.count }
+            if case .string(let text) = entry.value { byteCount += text.wireCount }
         }
         if byteCount > annotationBytesMax {
             errors.tooLong("annotations", bytesMax: annotationBytesMax)

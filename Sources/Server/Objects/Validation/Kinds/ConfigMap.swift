@@ -41,7 +41,7 @@ enum ConfigMapRules {
         guard case .map(let map)? = value else { return [] }
         return map.entries.map { entry in
             switch entry.value {
-            case .string(let text): (entry.key, text.utf8.count)
+            case .string(let text): (entry.key, text.wireCount)
             case .bytes(let bytes): (entry.key, bytes.count)
             default: (entry.key, 0)
             }

@@ -117,7 +117,7 @@ enum ContainerStatusChecks {
         errors.each("resources", of: devices) { errors, device in
             errors.oneOf(["Healthy", "Unhealthy", "Unknown"], "health", device.health)
             if device.message == "" { errors.required("message", "must be non-empty if specified") }
-            if (device.message?.utf8.count ?? 0) > messageBytesMax {
+            if (device.message?.wireCount ?? 0) > messageBytesMax {
                 errors.tooLong("message", bytesMax: messageBytesMax)
             }
             if !seen.insert(device.resourceID).inserted { errors.duplicate("resourceID", device.resourceID) }

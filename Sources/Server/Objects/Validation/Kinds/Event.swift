@@ -90,11 +90,11 @@ enum EventRules {
         errors.invalid(event.controllerField, event.controller, Syntax.qualifiedName(event.controller))
         for (field, text, bytesMax) in event.texts {
             if text.isEmpty { errors.required(field) }
-            if text.utf8.count > bytesMax {
+            if text.wireCount > bytesMax {
                 errors.invalid(field, "", "can have at most \(bytesMax) characters")
             }
         }
-        if event.note.utf8.count > noteBytesMax {
+        if event.note.wireCount > noteBytesMax {
             errors.invalid("message", "", "can have at most \(noteBytesMax) characters")
         }
     }

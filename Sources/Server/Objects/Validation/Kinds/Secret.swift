@@ -6,7 +6,7 @@ enum SecretRules {
         KindRules(CoreV1.Secret.self) { secret in
             secret.defaults = [
                 defaults(CoreV1.Secret.self, ["type": "Opaque"]) { secret in
-                    let given = secret.stringData.mapValues { Array($0.utf8) }
+                    let given = secret.stringData.mapValues(\.wireBytes)
                     if !given.isEmpty { secret.data.merge(given) { $1 } }
                     secret.stringData = [:]
                 }

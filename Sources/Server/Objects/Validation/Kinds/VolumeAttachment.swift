@@ -16,7 +16,7 @@ enum VolumeAttachmentRules {
                 checks(
                     StorageV1.VolumeError.self,
                     .rule { (error: StorageV1.VolumeError, errors) in
-                        if error.message.utf8.count > 1024 { errors.tooLong("message", bytesMax: metadataBytesMax) }
+                        if error.message.wireCount > 1024 { errors.tooLong("message", bytesMax: metadataBytesMax) }
                         errors.within(0...Int(Int32.max), "errorCode", error.errorCode)
                     }),
             ]

@@ -45,12 +45,6 @@ public final class EtcdObjects: Sendable {
         /// Has etcd's value, unchanged, if there is a problem.
         public var entry: Entry
         public var problem: Problem?
-        /// Whether etcd's object has a string that is not UTF-8. The entry has U+FFFD for each invalid byte.
-        public var hasReplacedText: Bool = false
-
-        public static let replacedText: String =
-            "has text that is not UTF-8, which Martlet serves and writes back with U+FFFD for each invalid byte: "
-            + "move it to a binary field"
     }
 
     /// Why an entry of etcd is not served as an object.
@@ -115,11 +109,7 @@ public final class EtcdObjects: Sendable {
             guard bytes.count <= InputLimits.storedBytesMax else {
                 throw Problem.undecodable("it is larger than \(InputLimits.storedBytesMax) bytes")
             }
-            // In JSON, Kubernetes has replaced such bytes itself.
-            let isReplaced: Bool =
-                value.first != UInt8(ascii: "{") && bytes.contains(text: "\u{fffd}")
-                && bytes.replacementCount > value.replacementCount
-            return Translation(entry: Entry(key: key, value: bytes), hasReplacedText: isReplaced)
+            return Translation(entry: Entry(key: key, value: bytes))
         } catch { return Translation(entry: Entry(key: key, value: entry.value), problem: error) }
     }
 
@@ -272,13 +262,6 @@ public protocol EtcdEncryption: Sendable {
 
     /// Returns nil for a value that is not encrypted, or whose key is missing.
     func decrypted(_ stored: [UInt8], of key: [UInt8], storedAt path: [UInt8]) -> [UInt8]?
-}
-
-extension [UInt8] {
-    /// How often the bytes have U+FFFD.
-    fileprivate var replacementCount: Int {
-        indices.dropLast(2).count { (index: Int) -> Bool in self[index...].starts(with: "\u{fffd}".utf8) }
-    }
 }
 
 extension JSONHeader {
