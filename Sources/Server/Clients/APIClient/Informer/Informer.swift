@@ -206,11 +206,6 @@ extension Informer {
         return zip(values, counts).min { $0.1 < $1.1 }?.0
     }
 
-    /// Whether any object has a value in `index`.
-    public func hasValues(_ index: ObjectIndex) -> Bool {
-        read({ _ in .all }, count: { $0 ? 1 : 0 }) { $0.hasValues(index) }
-    }
-
     public func object(_ key: ObjectKey) -> Message? { stored(key)?.knownTree }
 
     /// All objects, in no particular order. Decodes them all.

@@ -130,8 +130,6 @@ struct ObjectCache: Sendable {
         indexes.first { $0.index == index }?.slots[value]?.count ?? 0
     }
 
-    func hasValues(_ index: ObjectIndex) -> Bool { !entries(of: index).slots.isEmpty }
-
     /// The objects with `value`, in no particular order.
     func objects(_ index: ObjectIndex, _ value: String) -> [StoredObject] {
         slots(index, value).compactMap { slots[Int($0)] }
