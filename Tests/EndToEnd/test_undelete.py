@@ -204,6 +204,33 @@ def test_admission_applies_and_a_second_run_completes_the_first(cluster):
     assert cluster.run().returncode == 64
 
 
+@pytest.mark.parametrize("owner", [None, "one", "two"])
+def test_workloads_wait_for_a_rejected_secret(tmp_path, owner):
+    cluster, shop = Cluster(ControlPlane(tmp_path).start(), tmp_path), "/api/v1/namespaces/shop"
+    cluster.create("/api/v1/namespaces", "shop")
+    for name in ("one", "two", "web"):
+        cluster.kubectl("create", "deployment", "-nshop", name, "--image=web:1")
+    deployments = "/apis/apps/v1/namespaces/shop/deployments"
+    for name in ("one", "two"):
+        cluster.create(f"{shop}/configmaps", f"of-{name}", cluster.must("GET", f"{deployments}/{name}"))
+    cluster.create(f"{shop}/secrets", "db", owner and cluster.must("GET", f"{deployments}/{owner}"))
+    cluster.snapshot()
+    cluster.delete(shop)
+    rule = {"apiGroups": [""], "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["secrets"]}
+    policy = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}
+    cluster.create(f"{ADMISSION}/validatingadmissionpolicies", "closed", spec=policy)
+    bindings = f"{ADMISSION}/validatingadmissionpolicybindings"
+    cluster.create(bindings, "closed", spec={"policyName": "closed", "validationActions": ["Deny"]})
+
+    preview = cluster.undelete("-n", "shop", "--dry-run", status=1)
+    assert cluster.undelete("-n", "shop", status=1) == preview and "denied request" in preview["db"]
+    assert {preview[name] for name in ("one", "two", "web")} == {"failed held back, since it may need secrets/db"}
+    assert not cluster.must("GET", deployments)["items"]
+    cluster.delete(f"{bindings}/closed")
+    results = cluster.undelete("-n", "shop")
+    assert {results[name] for name in ("one", "two", "web", "db", "of-one", "of-two")} == {"restored"}
+
+
 def test_an_object_is_not_mutated_again_and_may_be_older_than_its_schema(cluster):
     names = {"plural": "pools", "kind": "Pool"}
     version = VERSION | {"schema": {"openAPIV3Schema": {"type": "object", "properties": {"size": {"type": "integer"}}}}}

@@ -21,8 +21,9 @@ extension StoreCommand {
 
                 Existing objects are never changed, so you can repeat the command. Revoked \
                 tokens stay invalid. Pods, nodes and the data of deleted volumes do not come \
-                back. Requires the role cluster-admin. Exits with status 1 if an object fails, \
-                or if a named object cannot come back.
+                back. If a Secret or other configuration fails, the workloads and custom \
+                resources of its namespace are held back. Requires the role cluster-admin. Exits \
+                with status 1 if an object fails, or if a named object cannot come back.
                 """)
         @Option(help: ArgumentHelp("Snapshot file, or data directory of a stopped member.", valueName: "snapshot"))
         var from: String

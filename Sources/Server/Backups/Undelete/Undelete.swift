@@ -54,7 +54,13 @@ package struct Undelete {
                     + "EncryptionConfiguration or, if it is lost, create the missing objects yourself")
         }
         while case let families = plan.nextFamilies(), !families.isEmpty {
-            try await create(families, progress)
+            if UndeletePlan.mayNeedEachOther(families) {
+                let count: Int = plan.pending.count
+                try await create(families, isRehearsal: true, progress)
+                plan.settle()
+                guard plan.pending.count == count else { continue }
+            }
+            try await create(families, isRehearsal: false, progress)
             if !isDryRun {
                 try await waitForDefinitions(among: families.flatMap { $0 })
                 try await waitForQuotas(among: families.flatMap { $0 })
@@ -74,11 +80,14 @@ package struct Undelete {
     }
 
     /// Sends the first batch of each family.
-    private mutating func create(_ families: [[EntryKey]], _ progress: (Int) -> Void) async throws {
+    ///
+    /// - Parameter isRehearsal: Whether only to learn which objects would fail.
+    private mutating func create(_ families: [[EntryKey]], isRehearsal: Bool, _ progress: (Int) -> Void) async throws {
         var batches: [Batch] = []
         for family in families { if let batch = firstBatch(of: family) { batches.append(batch) } }
         var rest = batches[...]
-        try await withThrowingTaskGroup(of: (Batch, UndeleteResult).self) { [client, isDryRun] group in
+        let isDryRun: Bool = self.isDryRun || isRehearsal
+        try await withThrowingTaskGroup(of: (Batch, UndeleteResult).self) { [client] group in
             var running = 0
             while true {
                 while running < Self.requestsMax, let batch = rest.popFirst() {
@@ -87,6 +96,7 @@ package struct Undelete {
                 }
                 guard let (batch, result) = try await group.next() else { return }
                 running -= 1
+                if isRehearsal, case .created = result { continue }
                 try await record(result, of: batch)
                 progress(plan.pending.count)
             }

@@ -7,6 +7,8 @@ extension UndeletePlan {
         case configuration
         /// They limit the pods of workloads. Until its usage is known, a new quota limits nothing.
         case quotas
+        /// Families with configuration, which other workloads may use, and a workload or a custom resource.
+        case mixed
         case workloads
         /// Their webhooks may be among the workloads.
         case customResources
@@ -26,6 +28,29 @@ extension UndeletePlan {
             default: self = key.builtInType == nil ? .customResources : .configuration
             }
         }
+
+        init(of family: [EntryKey]) {
+            let own: [Stage] = family.map { Stage($0) }
+            let first: Stage = own.min() ?? .gates
+            let last: Stage = own.max() ?? .gates
+            // Other objects wait for a family with a definition or a namespace.
+            if first < .configuration {
+                self = first
+            } else {
+                self = first < .mixed && last > .mixed && last != .gates ? .mixed : last
+            }
+        }
+    }
+
+    /// Whether an object is among those that workloads use, or that limit them.
+    static func isConfiguration(_ key: EntryKey) -> Bool { [.configuration, .quotas].contains(Stage(key)) }
+
+    /// Whether an object makes something run or act, which may use any configuration of its namespace.
+    static func usesConfiguration(_ key: EntryKey) -> Bool { Stage(key) >= .workloads }
+
+    /// Whether one of the ``nextFamilies()`` may use the configuration of another.
+    static func mayNeedEachOther(_ families: [[EntryKey]]) -> Bool {
+        families.count > 1 && Stage(of: families[0]) == .mixed
     }
 
     /// Returns the families to create next, which are independent of each other; none if nothing more can be created.
@@ -50,10 +75,7 @@ extension UndeletePlan {
             let members = Self.walk(from: [key], &seen) { parents[$0, default: []] + children[$0, default: []] }
             var placed: Set<EntryKey> = []
             let family = Self.walk(from: members.sorted(), &placed) { parents[$0] ?? [] }
-            let own = family.map(Stage.init)
-            // Other objects wait for a family with a definition or a namespace.
-            let stage = own.filter { $0 < .configuration }.min() ?? own.max() ?? .gates
-            stages[stage, default: []].append(family)
+            stages[Stage(of: family), default: []].append(family)
         }
         return stages.min { $0.key < $1.key }?.value ?? []
     }

@@ -127,7 +127,10 @@ struct UndeletePlan: Sendable {
     /// Gives up the objects that need one that is not coming back.
     mutating func settle() {
         while true {
-            let blocked = pending.compactMap { key in obstacle(of: key).map { (key, $0) } }
+            let failed: [String: EntryKey] = failedConfiguration
+            let blocked = pending.compactMap { key in
+                (obstacle(of: key) ?? configurationObstacle(of: key, among: failed)).map { (key, $0) }
+            }
             if blocked.isEmpty { return }
             for (key, outcome) in blocked { record(outcome, for: key) }
         }
@@ -191,18 +194,24 @@ struct UndeletePlan: Sendable {
         if let account = account(of: key), isOriginal(account) {
             return UndeleteOutcome(.skipped, "its deletion has revoked this token: create a Secret with another name")
         }
-        return ownerObstacle(of: key) ?? volumeObstacle(of: key) ?? claimObstacle(of: key)
+        return ownerObstacle(of: key) ?? volumeObstacle(of: key)
     }
 
-    /// A StatefulSet would create an empty claim with the name of one that has failed: `TEMPLATE-SET-ORDINAL`.
-    private func claimObstacle(of key: EntryKey) -> UndeleteOutcome? {
-        guard key.collection == "apps/statefulsets" else { return nil }
-        let failed = outcomes.filter { claim, outcome in
-            outcome.result == .failed && claim.collection == "core/persistentvolumeclaims"
-                && claim.namespace == key.namespace
-                && claim.name[..<(claim.name.lastIndex(of: "-") ?? claim.name.startIndex)].hasSuffix("-" + key.name)
+    /// The first object of each namespace that workloads may use, and that another attempt can bring back.
+    private var failedConfiguration: [String: EntryKey] {
+        let failed: [EntryKey] = outcomes.keys.filter { key in
+            outcomes[key]?.result == .failed && Self.isConfiguration(key) && objects[key]?.saved?.exclusion == nil
+                && !ObjectOutline.transientCollections.contains(key.collection)
         }
-        return failed.keys.min().map(missing)
+        return Dictionary(failed.map { ($0.namespace, $0) }) { min($0, $1) }
+    }
+
+    /// No field tells what a program reads from the API, and it may replace what is missing: an operator generates a new
+    /// Secret, and a StatefulSet an empty claim. Cluster-scoped objects belong to every namespace.
+    private func configurationObstacle(of key: EntryKey, among failed: [String: EntryKey]) -> UndeleteOutcome? {
+        let needed: EntryKey? = key.namespace.isEmpty ? failed.values.min() : failed[key.namespace] ?? failed[""]
+        guard let needed, Self.usesConfiguration(key) else { return nil }
+        return UndeleteOutcome(.failed, "held back, since it may need \(needed.text)")
     }
 
     private func missing(_ needed: EntryKey) -> UndeleteOutcome {
