@@ -179,7 +179,7 @@ class Site(contextlib.ExitStack):
                 self.etcd = Etcd(folder)
                 started.callback(self.etcd.stop)
                 planes = [serve(folder / "a", self.etcd, *flags)]
-                planes.append(serve(folder / "b", self.etcd, "--disable", "controllers,scheduler"))
+                planes.append(serve(folder / "b", self.etcd, "--disable", "controllers,scheduler", keys_of=planes[0]))
             elif backend == "members":
                 planes = Members(folder, 3, *flags).start().planes
             else:

@@ -85,7 +85,7 @@ def test_a_kms_plugin_that_fails_holds_up_no_other_resource(tmp_path, etcd, plug
     write_service(keys, plugin)
     plane = serve(tmp_path / "a", etcd, FLAG, keys)
     # Each server has a data key of its own, and needs the plugin for the keys of others.
-    other = serve(tmp_path / "b", etcd, FLAG, keys, *API_ONLY)
+    other = serve(tmp_path / "b", etcd, FLAG, keys, *API_ONLY, keys_of=plane)
     if failure == "refuses":
         plugin.set(key="first", refuses=["first"])
     else:

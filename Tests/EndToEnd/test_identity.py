@@ -158,12 +158,28 @@ def test_a_new_machine_needs_the_keys_of_the_cluster_in_etcd(tmp_path, etcd, rem
     assert old.stop() == 0
     (tmp_path / "new").mkdir()
     plane = ControlPlane(tmp_path / "new", "--etcd-servers", urls)
-    for _ in range(2):
+    for flags in (API_ONLY, (), ()):
+        plane.flags = ("--etcd-servers", urls, *flags)
         assert "is not the CA that the clients of the cluster in etcd trust" in (message := refusal(plane))
     if remedy == "copy":
         shutil.copytree(old.data / "pki", plane.data / "pki", dirs_exist_ok=True)
     else:
         subprocess.run(message.split("run: ")[1], shell=True, check=True)
+    assert plane.start().stop() == 0
+
+
+@pytest.mark.parametrize("damage", ["undecodable", "undecryptable", "no certificate"])
+def test_a_new_machine_does_not_guess_the_ca_of_the_cluster_in_etcd(tmp_path, etcd, damage):
+    store = etcd()
+    old = serve(tmp_path / "old", store, *API_ONLY)
+    published = {"metadata": {"name": "kube-root-ca.crt"}, "data": {"ca.crt": "text"}}
+    post(old, "/api/v1/namespaces/kube-system/configmaps", published)
+    assert old.stop() == 0
+    if value := {"undecodable": b"garbage", "undecryptable": b"k8s:enc:aescbc:v1:lost:x"}.get(damage):
+        store.put("/registry/configmaps/kube-system/kube-root-ca.crt", value)
+    plane = ControlPlane(tmp_path, "--etcd-servers", store.urls, *API_ONLY)
+    assert "kube-root-ca.crt in etcd cannot be read" in (message := refusal(plane))
+    subprocess.run(message.split("run: ")[1], shell=True, check=True)
     assert plane.start().stop() == 0
 
 

@@ -3,13 +3,15 @@
 import re
 import shutil
 import signal
+import subprocess
 
 import pytest
 
 from certificates import make_authority, sign
-from plane import ControlPlane, make_key_and_certificate
+from members import free_ports
+from plane import API_ONLY, BIN, ControlPlane, make_key_and_certificate
 from server_output import said
-from waiting import eventually
+from waiting import PATIENCE_SECONDS, eventually
 
 
 @pytest.mark.parametrize("flag", ["--client-ca-file", "--requestheader-client-ca-file"])
@@ -41,3 +43,38 @@ def test_a_removed_ca_is_not_trusted_despite_damage_and_a_new_one_is_published(t
     path = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
     eventually(lambda: new in plane.get(path)["data"][flag[2:]])
     assert plane.stop() == 0
+
+
+@pytest.mark.parametrize("program", ["kube-controller-manager", "kube-scheduler"])
+def test_a_separate_component_reloads_its_certificates(tmp_path, program):
+    plane = ControlPlane(tmp_path, *API_ONLY).start()
+    authorities = {name: make_authority(tmp_path, name) for name in ("old", "new")}
+    clients = [sign(tmp_path, authority, f"of-{name}", "/CN=a/O=system:masters", "extendedKeyUsage=clientAuth")
+               for name, authority in authorities.items()]
+    bundle, [port] = tmp_path / "bundle.crt", free_ports(1)
+    shutil.copy(authorities["old"][0], bundle)
+    key, certificate = make_key_and_certificate(tmp_path, "serving")
+
+    def ask(client):
+        words = ["curl", "-vsko/dev/null", "-w%{http_code}", "--cert", client[0], "--key", client[1]]
+        return subprocess.run([*words, f"https://127.0.0.1:{port}/metrics"], capture_output=True, text=True)
+
+    def statuses():
+        return [ask(client).stdout for client in clients]
+
+    process = subprocess.Popen([BIN / "martlet", program, f"--kubeconfig={plane.kubeconfig}", f"--secure-port={port}",
+                                "--bind-address=127.0.0.1", f"--client-ca-file={bundle}",
+                                f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}"])
+    try:
+        eventually(lambda: statuses() == ["200", "403"])
+        shutil.copy(authorities["new"][0], bundle)
+        key.write_text("")
+        process.send_signal(signal.SIGHUP)
+        eventually(lambda: statuses() == ["403", "200"])
+        for source, target in zip(make_authority(tmp_path, "renewed"), (certificate, key), strict=True):
+            shutil.copy(source, target)
+        process.send_signal(signal.SIGHUP)
+        eventually(lambda: "renewed" in ask(clients[1]).stderr)
+    finally:
+        process.terminate()
+    assert process.wait(PATIENCE_SECONDS) == 0

@@ -20,6 +20,7 @@ struct APIListener: Sendable {
     /// Nil if the server has no CA of its own.
     let kubeconfig: AdminKubeconfig?
     private let renewal: CertificateRenewal
+    private let monitor: CertificateMonitor
     private let tls: TLSConfiguration
     /// Nil if the operator provides serving certificates, whose names can change while the server runs.
     private let ownCertificate: Certificate?
@@ -31,7 +32,8 @@ struct APIListener: Sendable {
     ) async throws {
         renewal = CertificateRenewal(
             identity: identity, files: settings.certificates, policy: settings.tlsPolicy, time: time,
-            logger: Logger(label: "certificates"), monitor: monitor)
+            logger: Logger(label: "certificates"))
+        self.monitor = monitor
         tls = try renewal.configuration()
         requestTimeout = settings.requestTimeout
         let given = try settings.certificates.read()
@@ -76,7 +78,7 @@ struct APIListener: Sendable {
     /// - Parameter rereads: Each element requests a reload of the certificate files.
     func renewing(rereads: AsyncStream<Void>, _ bootstrap: Bootstrap) -> Service {
         Service(on: .everyMember) {
-            await renewal.run(server: http, shown: tls, kubeconfig: kubeconfig, requests: rereads) {
+            await renewal.run(server: http, shown: tls, kubeconfig: kubeconfig, monitor: monitor, requests: rereads) {
                 try await bootstrap.publishAuthorities(of: $0)
             }
         }

@@ -51,15 +51,16 @@ struct Bootstrap {
         }
     }
 
-    /// The CAs that the cluster has told its pods to trust; empty if there are none, or they cannot be read.
-    func publishedAuthorities() async throws -> [UInt8] {
-        try await untilWritable { () throws(APIError) -> [UInt8] in
+    /// The CAs that the cluster has told its pods to trust; empty if there are none, and nil if they cannot be read.
+    func publishedAuthorities() async throws -> [UInt8]? {
+        try await untilWritable { () throws(APIError) -> [UInt8]? in
             do throws(APIError) {
                 let found = try await client.get(
                     CoreV1.ConfigMap.self, namespace: "kube-system", name: "kube-root-ca.crt")
                 return Array((found.data["ca.crt"] ?? "").utf8)
             } catch {
-                guard error.isNotFound || error.isUnreadableObject else { throw error }
+                if error.isUnreadableObject { return nil }
+                guard error.isNotFound else { throw error }
                 return []
             }
         }
@@ -107,9 +108,9 @@ struct Bootstrap {
         _ settings: Settings, _ identity: ClusterIdentity?, _ outgoing: OutgoingIdentities
     ) throws -> BuiltInObjects.Settings {
         var builtIn = BuiltInObjects.Settings()
-        let clientCAsPEM = try settings.certificates.read().clientCAsPEM
+        let clientCAsPEM = try settings.certificates.readClientCAs(after: identity)
         let ownPEM = identity?.authorityPEM ?? []
-        builtIn.clientAuthorities = String(decoding: ownPEM + [UInt8(ascii: "\n")] + clientCAsPEM, as: UTF8.self)
+        builtIn.clientAuthorities = String(decoding: clientCAsPEM, as: UTF8.self)
         builtIn.frontProxies = settings.frontProxies
         // Proxies in front of this server may be in front of extension API servers, too.
         builtIn.frontProxyAuthorities = String(

@@ -6,7 +6,6 @@ import KubeClient
 import Kubernetes
 import Logging
 import Monitoring
-import PKI
 import Posix
 import Synchronization
 import Transport
@@ -28,7 +27,6 @@ final class Component: Sendable {
     private let lease: LeaseSettings?
     private let isLeader = Atomic<Bool>(false)
 
-    private static let yearSeconds: Int64 = 365 * 24 * 3600
     private static let stopGrace: Duration = .seconds(1)
 
     /// - Parameters:
@@ -67,12 +65,17 @@ final class Component: Sendable {
         let crashGuard: CrashGuard? = flags.crashHistoryFile.map {
             CrashGuard(path: $0, client: client, time: time)
         }
-        let certificates = CertificateMonitor(flags: Martlet.flags.withLock { $0 }, nowSeconds: time.now.seconds)
-        let monitoring = Task { await certificates.run(time) }
-        defer { monitoring.cancel() }
-        let server: HTTPServer? = try await serve { [self] in
+        let certificates = CertificateMonitor(
+            try Self.certificateFiles(flags), flags: Martlet.flags.withLock { $0 }, nowSeconds: time.now.seconds)
+        let listener: Listener? = try await serve { [self] in
             metrics() + leaderFamilies + certificates.families + (crashGuard?.families ?? [])
         }
+        let renewing = Task { [time, hangups = signals.hangups] in
+            guard let listener else { return await certificates.run(time) }
+            await listener.renewal.run(
+                server: listener.server, shown: listener.tls, monitor: certificates, requests: hangups)
+        }
+        defer { renewing.cancel() }
         let working = Task {
             guard let crashGuard else { return await lead(work) }
             await crashGuard.protect { await lead(work) }
@@ -80,7 +83,7 @@ final class Component: Sendable {
         await signals.wait()
         working.cancel()
         await working.value
-        await server?.shutdown(grace: Self.stopGrace)
+        await listener?.server.shutdown(grace: Self.stopGrace)
     }
 
     private func lead(_ work: @escaping @Sendable () async -> Void) async {
@@ -106,21 +109,27 @@ final class Component: Sendable {
         MetricFamily("leader_election_master_status", .gauge, "Whether this process holds the Lease.", samples)
     }
 
-    private func serve(_ families: @escaping @Sendable () -> [MetricFamily]) async throws -> HTTPServer? {
+    private struct Listener: Sendable {
+        let server: HTTPServer
+        let tls: TLSConfiguration
+        let renewal: CertificateRenewal
+    }
+
+    private func serve(_ families: @escaping @Sendable () -> [MetricFamily]) async throws -> Listener? {
         guard port != 0 else { return nil }
         var endpoints = ComponentEndpoints(
             authenticator: try client(of: flags.authenticationKubeconfig, "--authentication-kubeconfig"),
             authorizer: try client(of: flags.authorizationKubeconfig, "--authorization-kubeconfig"),
             openPaths: flags.authorizationAlwaysAllowPaths.split(separator: ",").map(String.init), families: families)
         if name == "kube-scheduler" { endpoints.podReader = client }
+        let renewal: CertificateRenewal = try Self.renewal(name, flags)
+        let tls: TLSConfiguration = try renewal.configuration()
         let server = try HTTPServer(
-            ServerConfiguration(
-                host: flags.bindAddress, port: port, tls: try Self.identity(name, flags), threadCount: 1),
-            handler: endpoints)
+            ServerConfiguration(host: flags.bindAddress, port: port, tls: tls, threadCount: 1), handler: endpoints)
         do throws(ListenError) { _ = try await server.start() } catch {
             throw SettingError("--secure-port", address: "\(flags.bindAddress):\(port)", error)
         }
-        return server
+        return Listener(server: server, tls: tls, renewal: renewal)
     }
 
     /// Without a file, returns a client of the pod's service account; nil if there is none.
@@ -141,33 +150,18 @@ final class Component: Sendable {
     }
 
     static func identity(_ name: String, _ flags: ComponentFlags) throws -> TLSConfiguration {
-        let authorities: [UInt8] =
-            try flags.clientCaFile.map { path in
-                try SettingFile.readAuthorities(path, "--client-ca-file", mayBeEmpty: true)
-            } ?? []
-        let (certificate, key): ([UInt8], [UInt8]) = try servingPair(name, flags)
-        return TLSConfiguration(
-            certificateChainPEM: certificate, privateKeyPEM: key, clientCAsPEM: authorities,
-            policy: try flags.tls.policy())
+        try renewal(name, flags).configuration()
     }
 
-    /// Without the flags, a certificate that nobody checks, as Kubernetes' programs make it.
-    private static func servingPair(_ name: String, _ flags: ComponentFlags) throws -> (
-        certificate: [UInt8], key: [UInt8]
-    ) {
-        if let pair = try SettingFile.readPair(
-            ifSet: (flags.tlsCertFile, "--tls-cert-file"), (flags.tlsPrivateKeyFile, "--tls-private-key-file"))
-        {
-            return pair
-        }
-        let time = SystemTime()
-        let key = try PrivateKey.makeP256()
-        let authority = try CertificateAuthority.makeSelfSigned(
-            commonName: "\(name)-ca", nowSeconds: time.now.seconds, validSeconds: Self.yearSeconds)
-        let certificate = try authority.issueServer(
-            commonName: name, names: ["localhost", "127.0.0.1"], key: key.publicKey, nowSeconds: time.now.seconds,
-            validSeconds: Self.yearSeconds)
-        return (try certificate.pem(), try key.pem())
+    private static func renewal(_ name: String, _ flags: ComponentFlags) throws -> CertificateRenewal {
+        try CertificateRenewal(component: name, files: certificateFiles(flags), policy: flags.tls.policy())
+    }
+
+    private static func certificateFiles(_ flags: ComponentFlags) throws(SettingError) -> CertificateFiles {
+        var files = try CertificateFiles(
+            certificate: flags.tlsCertFile, key: flags.tlsPrivateKeyFile, clientCAs: flags.clientCaFile)
+        files.mayLackClientCAs = true
+        return files
     }
 }
 

@@ -9,6 +9,7 @@ package struct CertificateFiles: Equatable, Sendable {
     package struct Contents {
         /// Nil if the server uses the cluster's own certificate.
         var serving: (certificatePEM: [UInt8], keyPEM: [UInt8])?
+        /// The cluster's own CAs, and then the file's.
         var clientCAsPEM: [UInt8] = []
         var proxyCAsPEM: [UInt8] = []
         var named: [TLSConfiguration.NamedCertificate] = []
@@ -18,6 +19,8 @@ package struct CertificateFiles: Equatable, Sendable {
     private var named: [Serving] = []
     let clientCAs: String?
     private let proxyCAs: String?
+    /// Whether the file of the client CAs may have no certificate, as for a controller manager or a scheduler.
+    package var mayLackClientCAs: Bool = false
 
     private struct Serving: Equatable {
         let certificate: String
@@ -69,9 +72,11 @@ package struct CertificateFiles: Equatable, Sendable {
     /// Returns the current contents of the files.
     ///
     /// - Throws: ``SettingError`` that names the unusable file.
-    package func read() throws(SettingError) -> Contents {
+    package func read() throws(SettingError) -> Contents { try read(after: nil) }
+
+    func read(after identity: ClusterIdentity?) throws(SettingError) -> Contents {
         var contents = Contents()
-        contents.clientCAsPEM = try readClientCAs()
+        contents.clientCAsPEM = try readClientCAs(after: identity)
         contents.proxyCAsPEM = try readProxyCAs()
         if let serving { contents.serving = try serving.read() }
         for files in named {
@@ -82,8 +87,11 @@ package struct CertificateFiles: Equatable, Sendable {
         return contents
     }
 
-    func readClientCAs() throws(SettingError) -> [UInt8] {
-        if let clientCAs { try SettingFile.readAuthorities(clientCAs, "--client-ca-file") } else { [] }
+    func readClientCAs(after identity: ClusterIdentity?) throws(SettingError) -> [UInt8] {
+        // A file may lack a line break at its end.
+        let own: [UInt8] = identity.map { $0.authorityPEM + [UInt8(ascii: "\n")] } ?? []
+        guard let clientCAs else { return own }
+        return own + (try SettingFile.readAuthorities(clientCAs, "--client-ca-file", mayBeEmpty: mayLackClientCAs))
     }
 
     func readProxyCAs() throws(SettingError) -> [UInt8] {

@@ -28,11 +28,12 @@ package final class CertificateMonitor: Sendable {
     }
 
     /// For a component without an API server.
-    package convenience init(flags: [String: String], nowSeconds: Int64) {
-        self.init(CertificateSource.all(flags: flags), nowSeconds: nowSeconds)
+    package convenience init(_ files: CertificateFiles, flags: [String: String], nowSeconds: Int64) {
+        self.init(files.sources + CertificateSource.all(flags: flags), nowSeconds: nowSeconds)
+        check(nowSeconds: nowSeconds, listenerHasReloaded: true)
     }
 
-    /// Checks every minute until cancelled. An API server checks after each ``CertificateRenewal`` instead.
+    /// Checks every minute until cancelled. A listener checks after each ``CertificateRenewal`` instead.
     package func run(_ time: SystemTime) async {
         while true {
             do { try await time.sleep(for: .seconds(60)) } catch { return }

@@ -5,29 +5,29 @@ import Transport
 import Wire
 
 /// Renews the server's own certificates before they expire, and reloads certificate files that have changed.
-struct CertificateRenewal: Sendable {
+package struct CertificateRenewal: Sendable {
     /// Nil if the files have the serving certificate and all CAs.
     let identity: ClusterIdentity?
     let files: CertificateFiles
     let policy: TLSPolicy
     let time: SystemTime
     let logger: Logger
-    let monitor: CertificateMonitor
+    /// What is served if there is neither a file nor an identity.
+    var selfSigned: (certificatePEM: [UInt8], keyPEM: [UInt8])?
 
     private static let interval = Duration.seconds(60)
 
     /// The server's current certificate and client CAs.
     ///
     /// - Throws: One sentence that names the file.
-    func configuration() throws -> TLSConfiguration {
-        let contents = try files.read()
+    package func configuration() throws -> TLSConfiguration {
+        let contents = try files.read(after: identity)
         if let identity { try contents.checkIssuer(among: Certificate.all(pem: identity.authorityPEM)) }
-        guard let (certificatePEM, keyPEM) = try contents.serving ?? identity?.serving(nowSeconds: time.now.seconds)
-        else { preconditionFailure("a server without a CA has a certificate file") }
-        // A file may lack a line break at its end.
-        let ownPEM: [UInt8] = identity.map { $0.authorityPEM + [UInt8(ascii: "\n")] } ?? []
+        let given: (certificatePEM: [UInt8], keyPEM: [UInt8])? = contents.serving ?? selfSigned
+        guard let (certificatePEM, keyPEM) = try given ?? identity?.serving(nowSeconds: time.now.seconds)
+        else { preconditionFailure("a server without a CA has a certificate") }
         return TLSConfiguration(
-            certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM, clientCAsPEM: ownPEM + contents.clientCAsPEM,
+            certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM, clientCAsPEM: contents.clientCAsPEM,
             proxyCAsPEM: contents.proxyCAsPEM, named: contents.named, policy: policy)
     }
 
@@ -35,7 +35,7 @@ struct CertificateRenewal: Sendable {
     ///
     /// - Parameter shown: The configuration that `server` was started with.
     func run(
-        server: HTTPServer, shown: TLSConfiguration, kubeconfig: AdminKubeconfig?,
+        server: HTTPServer, shown: TLSConfiguration, kubeconfig: AdminKubeconfig?, monitor: CertificateMonitor,
         requests: AsyncStream<Void>, publish: @Sendable (TLSConfiguration) async throws -> Void
     ) async {
         let (checks, check) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -80,8 +80,7 @@ struct CertificateRenewal: Sendable {
     /// An unusable file must not keep a CA trusted that another file has dropped. ``configuration()`` reports errors.
     private func withReadableCAs(_ shown: TLSConfiguration) -> TLSConfiguration {
         var tls: TLSConfiguration = shown
-        let ownPEM: [UInt8] = identity.map { $0.authorityPEM + [UInt8(ascii: "\n")] } ?? []
-        if let pem = try? files.readClientCAs() { tls.clientCAsPEM = ownPEM + pem }
+        if let pem = try? files.readClientCAs(after: identity) { tls.clientCAsPEM = pem }
         if let pem = try? files.readProxyCAs() { tls.proxyCAsPEM = pem }
         return tls
     }
@@ -100,6 +99,31 @@ struct CertificateRenewal: Sendable {
                 text = found
             }
         }
+    }
+}
+
+// A controller manager or a scheduler that runs on its own has no CA, and publishes nothing.
+extension CertificateRenewal {
+    private static let selfSignedSeconds: Int64 = 365 * 24 * 3600
+
+    /// Without a file, the component serves a certificate that nobody checks, as in Kubernetes.
+    package init(component name: String, files: CertificateFiles, policy: TLSPolicy) throws {
+        self.init(
+            identity: nil, files: files, policy: policy, time: SystemTime(), logger: Logger(label: "certificates"))
+        guard !files.hasServing else { return }
+        let key = try PrivateKey.makeP256()
+        let authority = try CertificateAuthority.makeSelfSigned(
+            commonName: "\(name)-ca", nowSeconds: time.now.seconds, validSeconds: Self.selfSignedSeconds)
+        let certificate = try authority.issueServer(
+            commonName: name, names: ["localhost", "127.0.0.1"], key: key.publicKey, nowSeconds: time.now.seconds,
+            validSeconds: Self.selfSignedSeconds)
+        selfSigned = (try certificate.pem(), try key.pem())
+    }
+
+    package func run(
+        server: HTTPServer, shown: TLSConfiguration, monitor: CertificateMonitor, requests: AsyncStream<Void>
+    ) async {
+        await run(server: server, shown: shown, kubeconfig: nil, monitor: monitor, requests: requests) { _ in }
     }
 }
 

@@ -39,8 +39,7 @@ struct DataDirectory: Sendable {
             isProxyCertificateGiven: settings.frontProxy?.identity != nil)
         let servesOnlyAPI: Bool = !settings.runsControllers && !settings.runsScheduler
         isInspection = rules.isInspection(servesOnlyAPI: servesOnlyAPI, exists: Files.exists)
-        hasUnconfirmedKeys =
-            rules.usesEtcd && !servesOnlyAPI && record.backend == nil && !Files.exists(ServedRecord.path(in: path))
+        hasUnconfirmedKeys = rules.usesEtcd && record.backend == nil && !Files.exists(ServedRecord.path(in: path))
         try rules.checkStorage()
         if isInspection {
             logger.warning(
@@ -67,13 +66,14 @@ struct DataDirectory: Sendable {
         if let warning = try rules.checkSigningKey(accepted: keys.tokenKeys) { logger.warning("\(warning)") }
     }
 
-    /// - Parameter publishedPEM: Returns the CAs that the cluster's pods trust, which may be none.
-    func check(_ identity: ClusterIdentity?, publishedPEM: () async throws -> [UInt8]) async throws {
+    /// - Parameter publishedPEM: Returns the CAs that the cluster's pods trust, which may be none; nil if they are unreadable.
+    func check(_ identity: ClusterIdentity?, publishedPEM: () async throws -> [UInt8]?) async throws {
         guard hasUnconfirmedKeys, let identity else { return }
-        let published: [UInt8] = try await publishedPEM()
-        guard !published.isEmpty else { return }
+        let published: [UInt8]? = try await publishedPEM()
+        guard published?.isEmpty != true else { return }
         try rules.check(
-            authorities: Self.fingerprints(pem: identity.authorityPEM), published: Self.fingerprints(pem: published))
+            authorities: Self.fingerprints(pem: identity.authorityPEM),
+            published: Self.fingerprints(pem: published ?? []))
     }
 
     private static func fingerprints(pem: [UInt8]) throws -> [String] {

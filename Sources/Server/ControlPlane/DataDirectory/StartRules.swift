@@ -76,8 +76,15 @@ struct StartRules: Sendable {
     }
 
     /// Checks the CAs of a new directory against those that the cluster in etcd has published to its pods.
+    ///
+    /// - Parameter published: Empty if they cannot be read.
     func check(authorities: [String], published: [String]) throws(StartRefusal) {
-        guard !published.isEmpty, Set(published).isDisjoint(with: authorities) else { return }
+        guard !published.isEmpty else {
+            throw .file(
+                "the ConfigMap kube-system/kube-root-ca.crt in etcd cannot be read, so \(path(of: .authority)) may not be "
+                    + "the cluster's CA: check --encryption-provider-config. To use this CA anyway, \(override)")
+        }
+        guard Set(published).isDisjoint(with: authorities) else { return }
         throw .file(
             "\(path(of: .authority)) is not the CA that the clients of the cluster in etcd trust: replace pki/ with that "
                 + "of another server or a backup. To use the new keys, \(override)")
