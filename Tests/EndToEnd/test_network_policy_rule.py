@@ -2,16 +2,17 @@
 
 import json
 import pathlib
+import subprocess
 from collections.abc import Iterator
 
 import pytest
 
-from kubectl import Kubectl
+from kubectl import Kubectl, kubectl_program
 from plane import API_ONLY, ROOT, ControlPlane
 from waiting import eventually
 
-RULE = ROOT / "packaging/setup/network-policy-rule.yaml"
 ANNOTATION = "martlet.dev/pod-network"
+FLANNEL = "flannel.alpha.coreos.com/backend-type"
 
 
 def policy(name: str, *types: str) -> str:
@@ -25,6 +26,18 @@ def rejection(kubectl: Kubectl, *words: str) -> str:
     return done.stderr if done.returncode else ""
 
 
+def set_up(kubectl: Kubectl) -> None:
+    """Runs only this step of setup, against the test's server."""
+    script = """set -euo pipefail
+        share=$1
+        . "$share/common.sh"
+        . "$share/server.sh"
+        binaries=$2 kubeconfig=$3 work=$4
+        reject_network_policies"""
+    values = [ROOT / "packaging/setup", pathlib.Path(kubectl_program()).parent, kubectl.plane.kubeconfig]
+    subprocess.run(["bash", "-c", script, "-", *values, kubectl.plane.folder], check=True)
+
+
 @pytest.fixture
 def cluster(tmp_path: pathlib.Path) -> Iterator[Kubectl]:
     """Has the policy `old`, and two nodes with setup's network."""
@@ -34,7 +47,7 @@ def cluster(tmp_path: pathlib.Path) -> Iterator[Kubectl]:
         node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "annotations": {ANNOTATION: "setup"}}}
         kubectl("create", "-f-", stdin=json.dumps(node))
     kubectl("create", "-f-", stdin=policy("old"))
-    kubectl("apply", "-f", str(RULE))
+    set_up(kubectl)
     eventually(lambda: rejection(kubectl))
     yield kubectl
     plane.stop()
@@ -54,7 +67,23 @@ def test_the_rule_ends_when_a_plugin_has_taken_over_the_last_node(cluster: Kubec
     eventually(lambda: not rejection(cluster))
 
 
-def test_the_message_names_the_guide_and_a_command_that_lifts_the_rule_for_good(cluster: Kubectl) -> None:
+@pytest.mark.parametrize("network", ["setup", "Flannel", "another"])
+def test_setup_on_a_cluster_that_has_its_network(tmp_path: pathlib.Path, network: str) -> None:
+    kubectl = Kubectl(ControlPlane(tmp_path, *API_ONLY).start())
+    annotation = {"setup": ANNOTATION, "Flannel": FLANNEL, "another": "projectcalico.org/IPv4Address"}[network]
+    for name, annotations in (("first", {}), ("second", {annotation: "a"})):
+        node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "annotations": annotations}}
+        kubectl("create", "-f-", stdin=json.dumps(node))
+    set_up(kubectl)
+    set_up(kubectl)
+    kubectl("get", "validatingadmissionpolicybinding", "martlet-network-policies")
+    assert not rejection(kubectl) if network == "another" else f"{network} does not" in rejection(kubectl)
+
+
+@pytest.mark.parametrize("has_flannel", [False, True])
+def test_the_message_names_the_guide_and_a_command_that_lifts_the_rule(cluster: Kubectl, has_flannel: bool) -> None:
+    if has_flannel:
+        cluster("annotate", "nodes", "--all", f"{ANNOTATION}-", f"{FLANNEL}=vxlan")
     message, _, command = rejection(cluster).strip().rpartition(": kubectl ")
     assert "docs/nodes.md#network-plugins" in message
     assert f"kubectl {command}\n" in (ROOT / "docs/nodes.md").read_text()
@@ -62,6 +91,5 @@ def test_the_message_names_the_guide_and_a_command_that_lifts_the_rule_for_good(
     eventually(lambda: not rejection(cluster))
     cluster.plane.stop()
     restarted = Kubectl(cluster.plane.start())
+    set_up(restarted)
     restarted("create", "-f-", stdin=policy("new"))
-    # It keeps setup from applying the file again.
-    restarted("get", "validatingadmissionpolicy", "martlet-network-policies")

@@ -28,7 +28,7 @@ END
   run martlet.service as the user martlet, on port 6443 of all addresses, with its data in $data
   use $pods for pods, and ${services:-the range of the existing data} for Services
   install kube-proxy, CoreDNS and a default StorageClass, and check them with a pod
-  reject new NetworkPolicies until a network plugin takes over
+  reject new NetworkPolicies until a network plugin other than Flannel takes over
   open the ports of LoadBalancer Services on the nodes' addresses, unless another controller assigns addresses
 END
 }

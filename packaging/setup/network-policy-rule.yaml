@@ -1,5 +1,5 @@
-# Rejects new NetworkPolicies while a node has the pod network of `martlet setup`. Deleting the binding lifts the rule.
-# Setup applies this file only if the policy is missing, so the policy comes last.
+# Rejects new NetworkPolicies while a node has the pod network of `martlet setup` or Flannel, which do not enforce them.
+# Deleting the binding lifts the rule. Setup applies this file only if the policy is missing, so the policy comes last.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: martlet-network-policies}
@@ -22,4 +22,10 @@ spec:
     message: >-
       the pod network of martlet setup does not enforce NetworkPolicies: install a network plugin
       (docs/nodes.md#network-plugins), or lift this rule with:
+      kubectl delete validatingadmissionpolicybinding martlet-network-policies
+  - expression: "!has(params.metadata.annotations) || !('flannel.alpha.coreos.com/backend-type' in params.metadata.annotations)"
+    reason: Forbidden
+    message: >-
+      Flannel does not enforce NetworkPolicies: install something that does
+      (docs/nodes.md#network-plugins), and lift this rule with:
       kubectl delete validatingadmissionpolicybinding martlet-network-policies

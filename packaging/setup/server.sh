@@ -71,10 +71,9 @@ add_storage_class() {
     put "$kept/storage-class" <<<"$cluster"
 }
 
-# Adds the rule once, so that a lifted one stays lifted, and not after a network plugin has taken over.
+# Adds the rule once, so that a lifted one stays lifted. The Nodes decide whether it applies.
 reject_network_policies() {
-    local path found
-    for path in /etc/cni/net.d/*.{conf,conflist,json}; do [[ ! $path < $cni_file ]] || return 0; done
+    local found
     found=$(kubectl get validatingadmissionpolicy martlet-network-policies --ignore-not-found -o name)
     [ -n "$found" ] || quietly kubectl apply -f "$share/network-policy-rule.yaml"
 }
