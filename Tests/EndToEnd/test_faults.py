@@ -136,16 +136,55 @@ def test_settle_takes_no_request_for_a_retry(tmp_path: pathlib.Path, resource: s
 
         with contextlib.closing(client.connection):
             # Past the cycle, where failures are random.
+            stored = 0
             for number in range(1000):
                 failed = time.monotonic()
-                if status("POST", resource, {"metadata": {"name": f"a{number}"}}) == code and number >= 6:
+                found = status("POST", resource, {"metadata": {"name": f"a{stored}"}})
+                if found == code and number >= 6:
                     break
+                stored += found in (200, 409, 504)
             else:
                 pytest.fail("no such fault was injected")
             with start_settle(plane, "--for=100ms", f"--timeout={PATIENCE_SECONDS}s") as settle:
                 while settle.poll() is None:
                     status("GET", resource)
                 assert settle.returncode == 0 and time.monotonic() - failed >= 10, settle.stdout.read()
+
+
+def test_settle_awaits_the_retry_of_a_failed_write_that_is_still_needed(tmp_path: pathlib.Path) -> None:
+    hooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["configmaps"]}
+    hook = {"name": "a.example.com", "rules": [rule], "sideEffects": "None", "admissionReviewVersions": ["v1"]}
+    hook["clientConfig"] = {"service": {"namespace": "default", "name": "absent"}}
+    with FaultyPlane(tmp_path, "nobody", 0, "--simulated-nodes=0", *API_ONLY) as plane:
+        client, other = Client(plane, "default", AGENT), Client(plane, "default", "test")
+
+        def unfinished() -> set[str]:
+            return {write["name"] for write in other("GET", "/martlet/writes")["repeated"] if write["unfinished"]}
+
+        with contextlib.closing(client.connection), contextlib.closing(other.connection):
+            names = ("exists", "updated", "deleted", "orphaned")
+            maps = {name: other("POST", "configmaps", {"metadata": {"name": name}}) for name in names}
+            other("POST", hooks, {"metadata": {"name": "down"}, "webhooks": [hook]})
+            writes = [
+                ("POST", "configmaps", {"metadata": {"name": "new"}}),
+                ("PUT", "configmaps/updated", maps["updated"] | {"data": {"a": "b"}}),
+                ("DELETE", "configmaps/deleted", None),
+            ]
+            # A client with a stale cache does not repeat the first, and another deletes the object of the second.
+            needless = [("POST", "configmaps", {"metadata": {"name": "exists"}}), ("DELETE", "configmaps/orphaned")]
+            for write in writes + needless:
+                assert not client(*write, accepted=500)
+            other("DELETE", f"{hooks}/down")
+            other("DELETE", "configmaps/orphaned")
+            assert unfinished() == {"new", "updated", "deleted"}
+            with start_settle(plane, "--for=100ms", "--timeout=10s") as settle:
+                assert "create by operator (admin) was rejected with 500 and not repeated" in settle.stdout.read()
+            assert settle.returncode == 1
+            for write in writes:
+                client(*write)
+        with start_settle(plane, "--for=100ms") as settle:
+            assert settle.stdout.read().startswith("At rest")
 
 
 def test_settle_awaits_a_rejected_write_until_it_succeeds(tmp_path: pathlib.Path) -> None:

@@ -4,6 +4,7 @@ MARTLET_SEEDS=1 runs all operators with the seeds 1 to 6, and `-s` shows which f
 """
 
 import contextlib
+import json
 import pathlib
 import subprocess
 from collections.abc import Iterator
@@ -58,8 +59,11 @@ def failing(folder: pathlib.Path, seed: int | None) -> set[type[Operator]]:
             with ThreadPoolExecutor(8) as pool:
                 for task in [pool.submit(getattr(one, step)) for one in wrong + corrected]:
                     task.result()
-            report = settle(plane, f"--timeout={PATIENCE_SECONDS}s")
-            assert report.startswith("At rest"), (seed, report)
+            report = json.loads(settle(plane, f"--timeout={PATIENCE_SECONDS}s", "--json"))
+            # An operator that ignores an error may never repeat its write.
+            given_up = {write["namespace"] for write in report["repeatedWrites"] if write["code"] > 422}
+            assert given_up <= {one.namespace for one in wrong}, (seed, report)
+            assert report["atRest"] or given_up and not report["changing"], (seed, report)
         eventually(lambda: all(one.holds() for one in corrected))
         return {type(one) for one in wrong if not one.holds()}
 

@@ -165,7 +165,7 @@ def test_it_needs_fewer_open_files_than_there_are_kinds(site: Site) -> None:
     assert done.returncode == 0 and "between two lists" not in done.stdout, done.stdout + done.stderr
 
 
-def test_a_gateway_needs_neither_http2_nor_watches(tmp_path: pathlib.Path) -> None:
+def test_a_gateway_needs_no_http2_and_its_watches_can_be_left_out(tmp_path: pathlib.Path) -> None:
     documents = {
         "/apis": {"groups": []},
         "/api/v1": {"resources": [{"name": "pods", "kind": "Pod", "verbs": ["list", "watch"]}]},
@@ -192,8 +192,10 @@ def test_a_gateway_needs_neither_http2_nor_watches(tmp_path: pathlib.Path) -> No
         config = {"clusters": [{"name": "a", "cluster": cluster}], "contexts": contexts, "current-context": "a"}
         (tmp_path / "config").write_text(json.dumps(config))
         command = [BIN / "martlet", "settle", "--kubeconfig", tmp_path / "config", "--for=1ms"]
-        done = subprocess.run(command, capture_output=True, text=True)
+        strict = subprocess.run(command, capture_output=True, text=True)
+        done = subprocess.run([*command, "--ignore=unreadable"], capture_output=True, text=True)
         server.shutdown()
+    assert strict.returncode == 1 and "you may not list or watch pods;" in strict.stderr, strict
     assert done.returncode == 0 and "two lists of pods: you may not watch them" in done.stdout, done
 
 
@@ -211,5 +213,22 @@ def test_it_says_what_it_cannot_see(site: Site, tmp_path: pathlib.Path) -> None:
     assert "you may list nothing" in viewer.settle().stderr
     kubectl("create", "role", "pods", "--verb=list,watch", "--resource=pods")
     kubectl("create", "rolebinding", "pods", "--role=pods", "--user=viewer")
-    done = eventually(lambda: (done := viewer.settle("-n", "default", "--for=1s")).returncode == 0 and done)
+    words = ("-n", "default", "--for=1s")
+    done = eventually(lambda: (done := viewer.settle(*words, "--ignore=unreadable")).returncode == 0 and done)
     assert "secrets" in done.stdout and "you may not list them" in done.stdout
+    done = viewer.settle(*words)
+    assert (done.returncode, done.stdout) == (1, "") and "you may not list or watch configmaps" in done.stderr
+    assert done.stderr.endswith("--ignore unreadable\n")
+
+
+def test_an_extension_server_that_is_down_must_be_left_out(site: Site) -> None:
+    spec = {"group": "down.example.com", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 1}
+    spec |= {"service": {"namespace": "default", "name": "down"}, "insecureSkipTLSVerify": True}
+    services = "/apis/apiregistration.k8s.io/v1/apiservices"
+    site.must("POST", services, {"metadata": {"name": "v1.down.example.com"}, "spec": spec})
+    try:
+        eventually(lambda: "Not watched: down.example.com/v1" in site.settle("--for=1s", "--ignore=unreadable").stdout)
+        done = site.settle("--for=1s", "--timeout=12s")
+    finally:
+        site.must("DELETE", f"{services}/v1.down.example.com")
+    assert (done.returncode, done.stdout) == (1, "") and "could not observe down.example.com/v1" in done.stderr, done

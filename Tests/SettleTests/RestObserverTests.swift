@@ -26,10 +26,17 @@ struct RestObserverTests {
     }
 
     private func settle(_ api: FakeAPI, namespace: String? = nil) async throws(APIError) -> RestReport {
-        try await RestObserver(client: api, namespace: namespace, quiet: .milliseconds(1)).wait(timeout: .seconds(600))
+        let rules: [IgnoreRule] = ["unreadable"].compactMap(IgnoreRule.init)
+        return try await RestObserver(client: api, namespace: namespace, quiet: .milliseconds(1), ignoring: rules)
+            .wait(timeout: .seconds(600))
     }
 
-    @Test func leavesOutEventsAndNamesWhatItCannotDiscover() async throws {
+    @Test func reportsNoRestWithoutAGroup() async throws {
+        let observer = RestObserver(client: try await cluster(), namespace: nil, quiet: .milliseconds(1))
+        await #expect(throws: APIError.self) { _ = try await observer.wait(timeout: .seconds(2)) }
+    }
+
+    @Test func leavesOutEventsAndNamesTheIgnoredGroup() async throws {
         let report: RestReport = try await settle(try await cluster())
         #expect(report.isAtRest && report.objectCount == 2)
         #expect(report.unwatched == ["broken/v1: \(APIError.unknownPath.message)"])
@@ -40,7 +47,8 @@ struct RestObserverTests {
     func reportsNoRestWhileTheServerFails(path: String) async throws {
         let api: FakeAPI = try await cluster()
         for query in ["", "?pauseFailures=true"] { api.serve("{", at: path + query) }
-        let observer = RestObserver(client: api, namespace: nil, quiet: .milliseconds(1))
+        let rules: [IgnoreRule] = ["unreadable"].compactMap(IgnoreRule.init)
+        let observer = RestObserver(client: api, namespace: nil, quiet: .milliseconds(1), ignoring: rules)
         await #expect(throws: APIError.self) { _ = try await observer.wait(timeout: .seconds(2)) }
     }
 

@@ -1,3 +1,4 @@
+import APIErrors
 import Testing
 import Wire
 
@@ -41,6 +42,34 @@ struct RestStateTests {
         let report: RestReport = try state.report(
             isAtRest: false, quiet: .seconds(3), time: .seconds(100)...(.seconds(160)), authors: [:])
         #expect(report.repeated.count == 1)
+    }
+
+    @Test(arguments: [429, 500, 503])
+    func noPauseEndsAnUnfinishedWrite(code: Int) throws {
+        var state = RestState(ignoring: [])
+        let log: String = "repeated: [{code: \(code), count: 1, unfinished: true, ageMilliseconds: 90000}]"
+        state.read(log: try Value(yaml: Array(log.utf8)), namespace: nil, now: .seconds(100))
+        #expect(!state.isQuiet(for: .seconds(3), at: .seconds(100_000)))
+    }
+
+    @Test(
+        arguments: [403, 404, 410, 503],
+        [("Pond", true), ("unreadable", true), ("Secret", false), ("Pond/a", false), ("Pond:.status", false)])
+    func aResourceThatIsNotObservedMustBeIgnored(code: Int, rule: (text: String, leavesItOut: Bool)) throws {
+        for gap in [\RestState.unlisted, \RestState.unwatched] {
+            var state = RestState(ignoring: [try #require(IgnoreRule(rule.text))])
+            state.kinds = ["ponds": "Pond"]
+            state.isListed = true
+            state[keyPath: gap] = ["ponds": APIError(code: code, reason: .forbidden, message: "no")]
+            #expect(state.isComplete == rule.leavesItOut)
+            guard !rule.leavesItOut else { continue }
+            let error: APIError? = #expect(throws: APIError.self) {
+                try state.checkPermissions()
+                _ = try state.report(isAtRest: false, quiet: .seconds(3), time: .zero...(.seconds(60)), authors: [:])
+            }
+            let words: [Substring] = try #require(error).message.split { " :;".contains($0) }
+            #expect(words.contains("ponds") && words.suffix(2) == ["--ignore", "unreadable"])
+        }
     }
 
     @Test(arguments: ["code: 422, namespace: other", "code: 409", "code: 200"])

@@ -12,6 +12,9 @@ package struct IgnoreRule: Sendable {
         #".metadata.annotations["control-plane.alpha.kubernetes.io/leader"]"#,
     ].compactMap(IgnoreRule.init)
 
+    /// The value that leaves out whatever cannot be listed or watched.
+    static let unreadable: String = "unreadable"
+
     package init?(_ text: String) {
         let colon: String.Index? = text.firstRange(of: ":.")?.lowerBound
         let object: Substring = text.hasPrefix(".") ? "" : text[..<(colon ?? text.endIndex)]

@@ -12,6 +12,8 @@ struct RepeatedWrite {
     private let message: String
     private let pause: Duration
     private let earlierPause: Duration
+    /// Whether the server has failed a write that would have taken effect, and still awaits the retry.
+    private let isUnfinished: Bool
 
     /// From so many rejections on, the next one is expected. Fewer may be a test's own.
     private static let retriesMin: Int64 = 5
@@ -30,6 +32,7 @@ struct RepeatedWrite {
         last = now - .milliseconds(entry.integer("ageMilliseconds") ?? 0)
         earlierPause = .milliseconds(entry.integer("earlierPauseMilliseconds") ?? 0)
         pause = .milliseconds(entry.integer("pauseMilliseconds") ?? 0)
+        isUnfinished = entry.asMap?["unfinished"] == .bool(true)
     }
 
     var isEmpty: Bool { code == 200 }
@@ -42,21 +45,26 @@ struct RepeatedWrite {
 
     /// Whether the client is known to have work left. No silence shows that it has given up, since a backoff can be
     /// minutes long.
-    var isStuck: Bool { !author.isBuiltIn && !isRoutine && count >= Self.retriesMin }
+    var isStuck: Bool { !author.isBuiltIn && !isRoutine && (isUnfinished || count >= Self.retriesMin) }
 
     /// Whether the client may still be retrying. A backoff doubles its pauses, which soon exceed any quiet period.
     func isExpectedAgain(at now: Duration) -> Bool {
+        if isStuck { return true }
         guard !author.isBuiltIn, !isEmpty, count >= Self.retriesMin else { return false }
         // A pause that jumps is no backoff. Routine failures also come at a steady pace, with each resync.
-        return isStuck || now < last + pause * 5 / 2 && pause <= earlierPause * 3 && pause * 2 >= earlierPause * 3
+        return now < last + pause * 5 / 2 && pause <= earlierPause * 3 && pause * 2 >= earlierPause * 3
     }
+
+    /// Its place in the report, which begins with what prevents rest.
+    var rank: Int { isStuck ? 0 : isRoutine ? 2 : 1 }
 
     /// Equal for the writes that differ only in their objects' names.
     var likeness: [String] { [author.name, object.kind, request, "\(code)"] }
 
     var lines: [String] {
         let result: String = isEmpty ? "changed nothing" : "was rejected with \(code)"
-        return ["\(object): \(request) by \(author.name) \(result) \(count) times"]
+        let times: String = count == 1 ? "and not repeated" : "\(count) times"
+        return ["\(object): \(request) by \(author.name) \(result) \(times)"]
             + (message.isEmpty ? [] : ["  \(message)"])
     }
 

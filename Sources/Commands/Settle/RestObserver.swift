@@ -47,7 +47,7 @@ package final class RestObserver: Sendable {
         let authors: [UInt64: Author] = end == nil ? await self.authors(in: seen) : [:]
         var report: RestReport = try seen.report(
             isAtRest: end != nil, quiet: quiet, time: start...now, authors: authors)
-        report.unchecked += rules.map { "\($0.text) (--ignore)" }
+        report.unchecked += rules.filter { $0.text != IgnoreRule.unreadable }.map { "\($0.text) (--ignore)" }
         return report
     }
 
@@ -56,14 +56,21 @@ package final class RestObserver: Sendable {
         var addresses: [ResourceAddress] = try await resources()
         try await checkNamespace()
         await readLog()
+        var hasWatched: Bool = false
+        var wasComplete: Bool = false
         while !Task.isCancelled {
             let start: Duration = time.uptime
             // A fault after the quiet period has hidden nothing in it.
-            let wasQuiet: Bool = state.withLock { $0.failures.isEmpty && $0.isQuiet(for: quiet, at: start) }
+            let wasQuiet: Bool = wasComplete && state.withLock { $0.isQuiet(for: quiet, at: start) }
             let positions: [Position] = try await list(addresses)
+            if !wasComplete { update { $0.observedSince = time.uptime } }
+            // The permissions for a new kind may come just after it.
+            if hasWatched { try state.withLock { $0 }.checkPermissions() }
             await readLog()
-            if wasQuiet, state.withLock({ $0.failures.isEmpty && $0.isUnwritten(for: quiet, at: start) }) { return }
+            if wasQuiet, state.withLock({ $0.isComplete && $0.isUnwritten(for: quiet, at: start) }) { return }
             await watchUntilQuiet(from: positions)
+            hasWatched = true
+            wasComplete = state.withLock { $0.isComplete }
             // Over HTTP/1.1, the watches may have taken all connections, which are still closing.
             if state.withLock({ !$0.unwatched.isEmpty }) { _ = await pause() }
             addresses = try await resources()
@@ -80,13 +87,14 @@ package final class RestObserver: Sendable {
     private func list(_ addresses: [ResourceAddress]) async throws(APIError) -> [Position] {
         var positions: [Position] = []
         var failures: [String: String] = state.withLock { $0.undiscovered }
+        var unlisted: [String: APIError] = state.withLock { $0.unavailable }
         for (address, result) in zip(addresses, await Self.concurrently(addresses, list(all:))) {
             let resource: String = address.type.qualifiedResource
             do throws(APIError) { positions.append((address, try result.get())) } catch {
-                switch error.code {
-                case 403: update { $0.unlisted[resource] = "you may not list them" }
-                case 404, 405: update { $0.unlisted[resource] = "they are not served" }
-                default: failures[resource] = error.message
+                if [403, 404, 405].contains(error.code) || error.isOutage(of: address.type.apiVersion) {
+                    unlisted[resource] = error
+                } else {
+                    failures[resource] = error.message
                 }
             }
         }
@@ -95,6 +103,7 @@ package final class RestObserver: Sendable {
         }
         update {
             $0.failures = failures
+            $0.unlisted = unlisted
             $0.isListed = true
         }
         return positions
@@ -150,20 +159,16 @@ package final class RestObserver: Sendable {
                 stream = try await watch(from: position)
             }
         } catch {
-            update { $0.unwatched[resource] = error.code == 403 ? "you may not watch them" : error.message }
+            update { $0.unwatched[resource] = error }
         }
     }
 
     private func waitForQuiet() async {
-        let start: Duration = time.uptime
-        var reportAt: Duration = start + .seconds(10)
+        var reportAt: Duration = time.uptime + .seconds(10)
         while await pause() {
             await readLog()
             let now: Duration = time.uptime
-            // A list that keeps failing must not make all others run without a pause.
-            if state.withLock({ $0.isQuiet(for: quiet, at: now) && ($0.failures.isEmpty || now >= start + quiet) }) {
-                return
-            }
+            if state.withLock({ $0.isQuiet(for: quiet, at: now) }) { return }
             guard now >= reportAt else { continue }
             let count: Int = state.withLock { $0.changes.histories(since: reportAt - .seconds(10)).count }
             LogOutput.writeLine("waiting: \(count.counting("object")) changed in the last 10 seconds")
@@ -210,23 +215,21 @@ package final class RestObserver: Sendable {
         let versions: [String] = try await client.apiVersions()
         var seen: Set<String> = Self.ignored
         var served: [MessageType] = []
-        var notes: [String: String] = [:]
+        var unavailable: [String: APIError] = [:]
         var failures: [String: String] = [:]
         for (apiVersion, result) in zip(versions, await Self.concurrently(versions, types(of:))) {
             do throws(APIError) {
                 served += try result.get().filter { seen.insert($0.qualifiedResource).inserted }
             } catch {
-                // An extension API server whose pods are simulated is never available.
-                let isDown: Bool = error.code == 503 && !Schema.resourceTypes.contains { $0.apiVersion == apiVersion }
-                if error.isFinal || isDown {
-                    notes[apiVersion] = error.message
+                if error.isFinal || error.isOutage(of: apiVersion) {
+                    unavailable[apiVersion] = error
                 } else {
                     failures[apiVersion] = error.message
                 }
             }
         }
         update { state in
-            state.unlisted = notes
+            state.unavailable = unavailable
             state.undiscovered = failures
             for type in served { state.kinds[type.qualifiedResource] = type.kind }
         }
@@ -275,6 +278,11 @@ package final class RestObserver: Sendable {
 extension APIError {
     /// Whether the server would give the same response again.
     fileprivate var isFinal: Bool { (400..<500).contains(code) && code != 408 && code != 429 }
+
+    /// Whether an extension API server is down. One whose pods are simulated is never available.
+    fileprivate func isOutage(of apiVersion: String) -> Bool {
+        code == 503 && !Schema.resourceTypes.contains { $0.apiVersion == apiVersion }
+    }
 }
 
 extension MessageType {

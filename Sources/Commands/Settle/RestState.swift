@@ -11,10 +11,14 @@ struct RestState {
     var failures: [String: String] = [:]
     /// The failures of the last discovery, by API version.
     var undiscovered: [String: String] = [:]
-    /// Why resources and API versions are left out.
-    var unlisted: [String: String] = [:]
+    /// The API versions that the last discovery was denied, or whose extension API server is down.
+    var unavailable: [String: APIError] = [:]
+    /// Why resources and API versions were not listed.
+    var unlisted: [String: APIError] = [:]
     /// Why resources were only listed in the last quiet period.
-    var unwatched: [String: String] = [:]
+    var unwatched: [String: APIError] = [:]
+    /// Nothing has been missed since this time.
+    var observedSince: Duration = .zero
     /// Why the server's write log is not used; nil if it is.
     var missingLog: String?
     private(set) var hasLog: Bool = false
@@ -24,7 +28,32 @@ struct RestState {
     /// When an injected fault last kept a change from a client, or a retry was due.
     private var lastWithheld: Duration = .zero
 
-    init(ignoring rules: [IgnoreRule]) { changes = ClusterChanges(ignoring: rules) }
+    private let rules: [IgnoreRule]
+
+    init(ignoring rules: [IgnoreRule]) {
+        self.rules = rules
+        changes = ClusterChanges(ignoring: rules)
+    }
+
+    /// What could not be listed or watched, and no rule leaves out.
+    private var unobserved: [String: APIError] {
+        guard !rules.contains(where: { $0.text == IgnoreRule.unreadable }) else { return [:] }
+        return unlisted.merging(unwatched) { first, _ in first }.filter { resource, _ in
+            !rules.contains { $0.covers(ObjectName(kind: kinds[resource] ?? resource, namespace: "", name: "")) }
+        }
+    }
+
+    /// Whether the last lists and watches have missed nothing.
+    var isComplete: Bool { failures.isEmpty && unobserved.isEmpty }
+
+    /// Waiting does not help against missing permissions.
+    func checkPermissions() throws(APIError) {
+        let forbidden: [String] = unobserved.filter { $0.value.code == 403 }.keys.sorted()
+        guard !forbidden.isEmpty else { return }
+        throw .failure(
+            "you may not list or watch \(forbidden.listing(atMost: 10)); get that permission, or leave them out with "
+                + "--ignore \(IgnoreRule.unreadable)")
+    }
 
     mutating func read(log: Value, namespace: String?, now: Duration) {
         hasLog = true
@@ -50,7 +79,7 @@ struct RestState {
     }
 
     func isQuiet(for quiet: Duration, at now: Duration) -> Bool {
-        isUnwritten(for: quiet, at: now) && now >= faultsEnd(quiet: quiet)
+        isUnwritten(for: quiet, at: now) && now >= faultsEnd(quiet: quiet) && now >= observedSince + quiet
     }
 
     /// - Parameter time: From the start of the command to its end.
@@ -66,12 +95,17 @@ struct RestState {
             isAtRest: isAtRest, objectCount: changes.objectCount,
             changing: isAtRest ? [] : changes.histories(since: since, authors: authors))
         report.repeated = repeated.filter { !$0.isRoutine || $0.last >= since || $0.isExpectedAgain(at: now) }.sorted {
-            ($0.isRoutine ? 1 : 0, $1.count, "\($0.object)") < ($1.isRoutine ? 1 : 0, $0.count, "\($1.object)")
+            ($0.rank, $1.count, "\($0.object)") < ($1.rank, $0.count, "\($1.object)")
         }
         let isWritten: Bool = !report.changing.isEmpty || repeated.contains { !$0.author.isBuiltIn && $0.last >= since }
-        guard isAtRest || isRetrying || isWritten else { throw .failure(delay(quiet: quiet, now: now)) }
-        report.unwatched = Self.notes(unlisted) + Self.notes(failures)
-        report.unchecked = Self.notes(unwatched).map { "objects that came and went between two lists of \($0)" }
+        let isOnlyUnobserved: Bool = !isComplete && isUnwritten(for: quiet, at: now)
+        guard isAtRest || (isRetrying || isWritten) && !isOnlyUnobserved else {
+            throw .failure(delay(quiet: quiet, now: now))
+        }
+        report.unwatched = Self.notes(unlisted, verb: "list") + Self.notes(failures)
+        report.unchecked = Self.notes(unwatched, verb: "watch").map {
+            "objects that came and went between two lists of \($0)"
+        }
         if let missingLog { report.unchecked.append("authors, and empty or rejected writes (\(missingLog))") }
         if !isAtRest, now < faultsEnd(quiet: quiet) {
             report.unchecked.append("reactions to events that --faults withholds")
@@ -87,10 +121,17 @@ struct RestState {
 
     private func delay(quiet: Duration, now: Duration) -> String {
         if let failure = Self.notes(failures).first { return "could not read \(failure); check the server" }
+        if let gap = Self.notes(unobserved, verb: "read").first {
+            return "could not observe \(gap); check its server, or leave it out with --ignore \(IgnoreRule.unreadable)"
+        }
         guard isListed else { return "the objects could not be listed in time; check the server, or raise --timeout" }
         return now < faultsEnd(quiet: quiet)
             ? "a client may not have caught up after an injected fault; check that it retries, or raise --timeout"
             : "no change was seen, but the server has not confirmed that in time; check it, or raise --timeout"
+    }
+
+    private static func notes(_ errors: [String: APIError], verb: String) -> [String] {
+        notes(errors.mapValues { $0.code == 403 ? "you may not \(verb) them" : $0.message })
     }
 
     /// One for each reason.

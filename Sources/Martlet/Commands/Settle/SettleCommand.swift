@@ -22,19 +22,25 @@ struct SettleCommand: AsyncParsableCommand {
             If the cluster does not come to rest, the exit status is 1, and the output names the objects that keep \
             changing, and the fields with their values. The values of Secrets are never shown. With martlet dev or \
             envtest, it also names the authors, and repeated writes count even if they are empty or rejected.
+
+            It also fails if it cannot list or watch a resource. To leave those out, use --ignore unreadable.
             """)
 
     @OptionGroup var cluster: KubeconfigOptions
     @Option(
         name: .shortAndLong, help: ArgumentHelp("Watch only this namespace. (default: all objects)", valueName: "name"))
     var namespace: String?
-    @Option(name: .customLong("for"), help: ArgumentHelp("How long nothing may change.", valueName: "duration"))
+    @Option(
+        name: .customLong("for"),
+        help: ArgumentHelp(
+            "How long nothing may change. Must exceed your controller's longest pause.", valueName: "duration"))
     var quiet: String = "3s"
     @Option(help: ArgumentHelp("Give up after this time.", valueName: "duration")) var timeout: String = "1m"
     @Option(
         help: ArgumentHelp(
-            "Ignore a field (.status.lastSeen), objects (KIND or KIND/NAME), or a field of these "
-                + "(KIND:.status.conditions[*].lastProbeTime). Can be repeated.", valueName: "what"))
+            "Ignore a field (.status.lastSeen), objects (KIND or KIND/NAME), a field of these "
+                + "(KIND:.status.conditions[*].lastProbeTime), or what cannot be listed or watched (unreadable). "
+                + "Can be repeated.", valueName: "what"))
     var ignore: [String] = []
     @Flag(help: "Print the result as JSON.") var json: Bool = false
 
@@ -42,7 +48,7 @@ struct SettleCommand: AsyncParsableCommand {
         guard namespace != "" else { throw ValidationError("--namespace needs the name of a namespace") }
         let (quiet, timeout): (Duration, Duration) = try durations
         if let wrong = ignore.first(where: { IgnoreRule($0) == nil }) {
-            throw ValidationError("--ignore takes .FIELD, KIND, KIND/NAME or KIND:.FIELD, not '\(wrong)'")
+            throw ValidationError("--ignore takes .FIELD, KIND, KIND/NAME, KIND:.FIELD or unreadable, not '\(wrong)'")
         }
         guard quiet > .zero else { throw ValidationError("--for must be more than 0") }
         guard quiet < timeout else { throw ValidationError("--timeout must be longer than --for \(self.quiet)") }

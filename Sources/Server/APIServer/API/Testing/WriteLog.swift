@@ -23,6 +23,10 @@ public final class WriteLog: Sendable {
         let subresource: String
         let namespace: String
         var name: String
+
+        func hasObject(of other: Key) -> Bool {
+            name == other.name && resource == other.resource && namespace == other.namespace
+        }
     }
 
     /// The writes since the last one with an effect or with another result.
@@ -39,6 +43,15 @@ public final class WriteLog: Sendable {
         /// Until when a backoff would repeat the write.
         var backoffEnd: ContinuousClock.Instant = .now
 
+        mutating func setResult(_ error: APIError?, of key: Key) {
+            reason = error?.reason
+            code = error?.code ?? 200
+            // A message may quote any value of its object.
+            message =
+                key.resource == "secrets" ? "" : String((error?.message ?? "").prefix(WriteLog.messageCharactersMax))
+            touch()
+        }
+
         mutating func touch() {
             let latest: Duration = last.duration(to: .now)
             last = .now
@@ -53,6 +66,8 @@ public final class WriteLog: Sendable {
     private struct State {
         var authors: [(revision: Revision, client: ClientName)] = []
         var streaks: [Key: Streak] = [:]
+        /// The clients' writes that have failed with 429 or 5xx and still need a retry.
+        var unfinished: [Key: Streak] = [:]
         /// The resources with a rejected create. Only their creates are decoded again for their names.
         var rejecting: Set<String> = []
     }
@@ -61,6 +76,8 @@ public final class WriteLog: Sendable {
     /// At each limit, the older half is forgotten.
     private static let authorsMax: Int = 100_000
     private static let streaksMax: Int = 10_000
+    /// Further writes are not recorded.
+    private static let unfinishedMax: Int = 1_000
     private static let messageCharactersMax: Int = 400
     static let ignored: Set<String> = ["events", "events.events.k8s.io", "leases.coordination.k8s.io"]
 
@@ -101,6 +118,13 @@ public final class WriteLog: Sendable {
         // Reviews, tokens and connections succeed without storing anything.
         let hasEffect: Bool =
             operation?.receipt?.hasWritten == true || error == nil && (operation?.verb ?? .create) == .create
+        if let error, error.code == 429 || error.code >= 500, error.trigger != .storeOutcomeUnknown {
+            if request.sender != nil, let operation, registry.isCurrent(operation, name: key.name) {
+                awaitRetry(of: key, after: error)
+            }
+        } else {
+            finish(key, forAllClients: hasEffect && (operation?.verb == .create || operation?.verb == .delete))
+        }
         // The built-in controllers are not under test, but their rejections tell of the objects that they were given.
         guard !hasEffect, error != nil || request.sender != nil else {
             return state.withLock { state in
@@ -109,6 +133,7 @@ public final class WriteLog: Sendable {
                 // Clients are rejected while a namespace terminates, too.
                 if unnamed.resource == "namespaces", operation?.verb == .delete || unnamed.subresource == "finalize" {
                     state.streaks = state.streaks.filter { $0.key.namespace != unnamed.name }
+                    state.unfinished = state.unfinished.filter { $0.key.namespace != unnamed.name }
                 }
             }
         }
@@ -117,6 +142,25 @@ public final class WriteLog: Sendable {
             add(unnamed, error)
         }
         add(key, error)
+    }
+
+    private func awaitRetry(of key: Key, after error: APIError) {
+        state.withLock { state in
+            guard state.unfinished.count < Self.unfinishedMax else { return }
+            var streak: Streak = state.unfinished[key] ?? Streak()
+            streak.count += 1
+            streak.setResult(error, of: key)
+            state.unfinished[key] = streak
+        }
+    }
+
+    /// Any write of the same object counts as the retry, since the client has decided again.
+    private func finish(_ key: Key, forAllClients: Bool) {
+        state.withLock { state in
+            state.unfinished = state.unfinished.filter { failed, _ in
+                !failed.hasObject(of: key) || !forAllClients && failed.client != key.client
+            }
+        }
     }
 
     private func needsName(in resource: String, _ error: APIError?) -> Bool {
@@ -140,12 +184,7 @@ public final class WriteLog: Sendable {
             var streak: Streak = state.streaks[key] ?? Streak()
             // A write that alternates between two results is still a repeated one.
             streak.count = streak.reason == error?.reason ? streak.count + 1 : min(streak.count + 1, 2)
-            streak.reason = error?.reason
-            streak.code = error?.code ?? 200
-            // A message may quote any value of its object.
-            streak.message =
-                key.resource == "secrets" ? "" : String((error?.message ?? "").prefix(Self.messageCharactersMax))
-            streak.touch()
+            streak.setResult(error, of: key)
             state.streaks[key] = streak
         }
     }
@@ -157,7 +196,9 @@ public final class WriteLog: Sendable {
         let first: Int64? = query["authorsFrom"].flatMap { Int64($0) }
         let authors: [(revision: Revision, client: ClientName)] =
             first.map { first in state.withLock { $0.authors.filter { $0.revision.number >= first } } } ?? []
+        let unfinished: [Key: Streak] = state.withLock { $0.unfinished }
         let streaks: [Key: Streak] = state.withLock { $0.streaks.filter { $0.value.count > 1 } }
+            .merging(unfinished) { $1 }
         var document = ValueMap()
         document["authors"] = .list(
             Dictionary(grouping: authors, by: \.client).map { client, writes in
@@ -165,7 +206,8 @@ public final class WriteLog: Sendable {
                 fields["revisions"] = .list(writes.map { .int($0.revision.number) })
                 return .map(fields)
             })
-        document["repeated"] = .list(streaks.map { Self.value(of: $0.value, $0.key) })
+        document["repeated"] = .list(
+            streaks.map { Self.value(of: $0.value, $0.key, isUnfinished: unfinished[$0.key] != nil) })
         document["withheld"] = faults?.oldestWithheld.map { .int($0.number) }
         document["unretried"] = faults.map { .list($0.unretried.sorted().map { .string($0) }) }
         return APIResponse(status: 200, contentType: "application/json", body: .bytes(Value.map(document).json))
@@ -178,7 +220,7 @@ public final class WriteLog: Sendable {
         return fields
     }
 
-    private static func value(of streak: Streak, _ key: Key) -> Value {
+    private static func value(of streak: Streak, _ key: Key, isUnfinished: Bool) -> Value {
         var fields: ValueMap = Self.fields(of: key.client)
         fields["verb"] = .string(key.verb)
         fields["resource"] = .string(key.resource)
@@ -187,6 +229,7 @@ public final class WriteLog: Sendable {
         fields["name"] = .string(key.name)
         fields["count"] = .int(Int64(streak.count))
         fields["code"] = .int(Int64(streak.code))
+        fields["unfinished"] = .bool(isUnfinished)
         fields["message"] = .string(streak.message)
         fields["ageMilliseconds"] = .int(Int64(streak.last.duration(to: .now) / .milliseconds(1)))
         fields["earlierPauseMilliseconds"] = .int(Int64(streak.earlierPause / .milliseconds(1)))
