@@ -8,9 +8,9 @@ inputs:
   sha256:
     description: The expected SHA-256 checksum of the archive.
   validate:
-    description: Files and directories to validate, one per line, such as ".". Findings become annotations, and an error fails the step.
+    description: Files and directories to validate, one per line, such as ".". Findings become annotations, and an error fails the step, as does anything that cannot be checked.
   validate-flags:
-    description: Further flags of martlet-wire validate, separated by white space.
+    description: Further flags of martlet-wire validate, separated by white space, such as --allow-network or --no-fail-on-unchecked.
   start:
     description: Whether to start a control plane and set KUBECONFIG. The commands are installed in any case.
     default: "true"

@@ -3,6 +3,7 @@ import contextlib
 import ctypes
 import http.server
 import json
+import os
 import struct
 import subprocess
 import threading
@@ -80,6 +81,10 @@ def write(directory, files):
 
 
 class Repository:
+    """Has no real git directory. Its commands accept what they cannot check, and print all values."""
+
+    flags = {"validate": ["--no-fail-on-unchecked", "--show-values"], "diff": ["--show-values"]}
+
     def __init__(self, home, files):
         self.home, self.root = home, home / "repository"
         write(self.root, {".git/HEAD": "", **files})
@@ -92,7 +97,8 @@ class Repository:
         """Also checks that the command leaves no files behind, and changes none."""
         before = self.content()
         done = subprocess.run(
-            [BIN / program, command, *words], cwd=self.root, input=stdin, capture_output=True, text=True,
+            [BIN / program, command, *self.flags.get(command, []), *words], cwd=self.root,
+            input=stdin, capture_output=True, text=True,
             env={"PATH": path, "HOME": self.home, "TMPDIR": self.home / "temporary"}, timeout=600,
             preexec_fn=prepare)
         assert not list((self.home / "temporary").glob("martlet-*")) and self.content() == before
@@ -108,6 +114,30 @@ class Repository:
         return sorted(
             f"{one['file'].removeprefix('./')}:{one['line']} {one['rule']}{'?' * (one['severity'] == 'warning')}"
             for one in self.report["findings"])
+
+
+def git(directory, *words):
+    subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.com", *words], cwd=directory, check=True,
+                   env={"PATH": os.environ["PATH"]})
+
+
+class Checkout(Repository):
+    """A git repository with one commit. Its commands have their default settings."""
+
+    flags = {}
+
+    def __init__(self, home, files):
+        super().__init__(home, files)
+        (self.root / ".git/HEAD").unlink()
+        for words in (["init", "-q"], ["add", "."], ["commit", "-qma"]):
+            git(self.root, *words)
+
+    def run(self, *words, path=f"{RENDERERS}:{os.environ['PATH']}", **options):
+        return super().run(*words, path=path, **options)
+
+    def diff(self, *words, **options):
+        earlier = [] if "--previous" in words else ["--base", "HEAD"]
+        return self.run(*words, *earlier, program="martlet", command="diff", **options)
 
 
 @contextlib.contextmanager

@@ -21,7 +21,7 @@ from repositories import (
 pytestmark = needs_renderers
 
 
-def test_spelling_defaults_and_moved_files_are_no_change(tmp_path):
+def test_spelling_and_defaults_are_no_change(tmp_path):
     definition = boat_definition(9).replace('"maximum": 9', '"default": 2')
     ports = manifest("Service", "web", "spec: {ports: [%s]}")
     change = Change(
@@ -33,7 +33,6 @@ def test_spelling_defaults_and_moved_files_are_no_change(tmp_path):
             "crd.yaml": definition,
             "boat.yaml": boat(rest="spec: {}"),
             "claim.yaml": CLAIM,
-            "before/map.yaml": manifest("ConfigMap", "a"),
         },
         {
             "web.yaml": deployment(
@@ -44,10 +43,7 @@ def test_spelling_defaults_and_moved_files_are_no_change(tmp_path):
             "service.yaml": ports % "{name: b, port: 2, protocol: TCP}, {name: a, port: 1, targetPort: 1}",
             "secret.yaml": manifest("Secret", "key", "  namespace: default\ntype: Opaque\ndata: {a: dGV4dA==}"),
             "boat.yaml": boat(rest="spec: {sails: 2}"),
-            "claim.yaml": None,
-            "volume.yaml": CLAIM.replace("1Gi", "1073741824"),
-            "before/map.yaml": None,
-            "after/map.yaml": manifest("ConfigMap", "a"),
+            "claim.yaml": CLAIM.replace("1Gi", "1073741824"),
         },
     )
     done = change.diff()
@@ -98,7 +94,7 @@ def test_what_a_reviewer_must_not_miss_is_marked(tmp_path):
         "changed Deployment scaled: spec.replicas",
         "changed Deployment selector: spec.selector.matchLabels.app spec.template.metadata.labels.app !rejected",
         "changed Deployment typo: spec.replica !rejected",
-        "changed Job hook: spec.template.spec.containers[name=a].image",
+        "changed Job hook: spec.template.spec.containers[name=a].image !rejected",
         "removed ConfigMap a:",
         "removed CustomResourceDefinition boats.example.com: !deletion",
         "removed Namespace shop: !deletion",
@@ -420,6 +416,7 @@ def test_an_included_kustomization_is_shown_if_the_others_override_its_change(tm
     assert units("partly", 0, "b")[0] == ["./staging", "./live"]
     titles, change = units("overridden", -1, "a")
     assert titles == ["./live"]
+    assert change.findings(".") == ["live/kustomization.yaml:2 invalid-value?"]
     assert change.findings("live", "staging") == ["live/kustomization.yaml:2 invalid-value"]
 
 
@@ -430,16 +427,48 @@ def test_a_repeated_key_is_no_rejection(tmp_path):
     assert change.findings(".") == ["web.yaml:11 duplicate-field?"]
 
 
-def test_an_object_that_moves_to_a_subdirectory_keeps_its_earlier_version(tmp_path):
-    old = {
-        "a/data.yaml": CLAIM,
-        "a/web.yaml": deployment(),
-        "a/service.yaml": service(),
-        "a/web/db.yaml": service("db"),
-    }
-    moves = {"a/data.yaml": None, "a/disks/data.yaml": CLAIM, "a/web.yaml": None, "a/web/web.yaml": deployment(app="b")}
-    [line] = Change(tmp_path, old, moves).objects()
-    assert line.startswith("changed Deployment web: ") and line.endswith("!rejected")
+@pytest.mark.parametrize("place", ["staging/db", "live/db/disks", "live"])
+@pytest.mark.parametrize("top", [{}, {"kustomization.yaml": "resources: [templates/a.yaml]"}, chart("db", a=CLAIM)])
+def test_a_moved_directory_is_reported_with_both_paths(tmp_path, place, top):
+    files = {"templates/a.yaml": CLAIM} | {name.removeprefix("db/"): text for name, text in top.items()}
+    old, new = ({f"{directory}/{name}": text for name, text in files.items()} for directory in ("live/db", place))
+    change = Change(tmp_path, old, dict.fromkeys(old) | new)
+    assert change.objects() == ["added PersistentVolumeClaim data:", "removed PersistentVolumeClaim data: !deletion"]
+    paths = {one["change"]: one["file"] for unit in change.report["units"] for one in unit["objects"]}
+    assert paths == {"removed": "./live/db/templates/a.yaml", "added": f"./{place}/templates/a.yaml"}
+
+
+def test_a_renamed_plain_file_is_reported_with_both_paths(tmp_path):
+    done = Change(tmp_path, {"live.yaml": CLAIM}, {"live.yaml": None, "staging.yaml": CLAIM}).diff()
+    assert done.returncode == 1 and "data (./staging.yaml, moved from ./live.yaml)" in done.stdout
+
+
+def test_a_new_file_does_not_take_the_object_of_another(tmp_path):
+    change = Change(tmp_path, {"live.yaml": deployment()}, {"a.yaml": deployment(app="a")})
+    assert change.objects() == ["added Deployment web:"]
+    assert change.report["units"][0]["objects"][0]["file"] == "./a.yaml"
+
+
+def test_a_directory_that_gets_a_kustomization_keeps_its_objects(tmp_path):
+    change = Change(tmp_path, {"a/data.yaml": CLAIM}, {"a/kustomization.yaml": "resources: [data.yaml]"})
+    assert change.objects(status=0) == []
+
+
+@pytest.mark.parametrize(
+    ("place", "other", "is_hook"),
+    [
+        ("web/job.yaml", {}, False),
+        ("web/job.yaml", {"web/kustomization.yaml": "resources: [job.yaml]"}, False),
+        ("web/job.yaml", {"a.yaml": flux("web", "web")}, False),
+        ("web/job.yaml", {"a.yaml": application("web", "web", "null")}, True),
+        ("web/templates/job.yaml", chart("web"), True),
+    ],
+)
+def test_only_helm_and_argo_cd_create_a_hook_again(tmp_path, place, other, is_hook):
+    annotation = "  annotations: {helm.sh/hook: pre-upgrade}\nspec:"
+    old, new = ({place: job(image, "a")["job.yaml"].replace("spec:", annotation, 1)} for image in "ab")
+    [line] = Change(tmp_path, old | other, new).objects()
+    assert line.endswith("!rejected") != is_hook
 
 
 def test_the_update_of_each_copy_of_an_object_is_checked(tmp_path):

@@ -218,12 +218,13 @@ def test_a_named_directory_includes_what_it_deploys(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("file", "name", "prunes"), [("test/b.yaml", "a", True), ("live/a.yaml", "b", True), ("new/a.yaml", "a", False)]
+    ("file", "name", "prunes"),
+    [("test/b.yaml", "a", True), ("live/a.yaml", "b", True), ("new/a.yaml", "a", True), ("live/b.yaml", "a", False)],
 )
 def test_a_deployment_of_another_cluster_or_parent_prunes(tmp_path, file, name, prunes):
     old = {"live/a.yaml": flux("a", "a"), "test/a.yaml": service(), "a/db.yaml": flux("db", "db"), "db/a.yaml": CLAIM}
     done = Change(tmp_path, old, {"live/a.yaml": None} | {file: flux(name, "a")}).diff()
-    assert done.returncode == prunes and ("destructive" in done.stderr) == prunes
+    assert done.returncode == 1 and ("destructive" in done.stderr) == prunes
 
 
 def test_reordered_sources_prune_nothing(tmp_path):

@@ -4,7 +4,6 @@ Each kind of deployment has a function that returns its files, and a function th
 Both take their texts from `words`, in which each key belongs to one file.
 """
 
-import base64
 import collections
 import json
 import random
@@ -73,7 +72,7 @@ def flux_kustomization(words, chance, url):
 def helm_release(words, chance, url):
     is_remote = chance.random() < 0.5
     source = {"kind": "HelmRepository", "name": "site"} if is_remote else OWN_SOURCE
-    values = {"a": words["inline"], "password": "PLANTED" + words["password"]}
+    values = {"a": words["inline"], "password": words["password"]}
     patches = [patch("patched", words["patch"])]
     files = {
         **web_chart("web", words["template"], words["default"]),
@@ -124,7 +123,7 @@ def application_set(words, chance, url):
     files = {
         **web_chart("store", words["template"], words["default"]),
         "store/.argocd-source-live.yaml": json.dumps(override),
-        "environments/live.yaml": f"a: {words['value']}\npassword: PLANTED{words['password']}",
+        "environments/live.yaml": f"a: {words['value']}\npassword: {words['password']}",
         "cluster/set.yaml": custom(
             "ApplicationSet", "set", goTemplate=is_go, generators=[generator], template=template
         ),
@@ -166,7 +165,6 @@ def test_a_change_is_shown_or_its_file_is_named(tmp_path, seed, kind):
         outputs.append(list(yaml.safe_load_all(render(tmp_path / name))))
     print(done.stdout, done.stderr)
     assert done.returncode in ((0, 1) if outputs[0] == outputs[1] else (1,))
-    assert not any(word in done.stdout + done.stderr for word in ("PLANTED", base64.b64encode(b"PLANTE").decode()))
     change.report = json.loads(done.stdout)
     if '"clusters"' in old.get("cluster/set.yaml", ""):
         assert {"cluster/set.yaml", *(name for name in old if old[name] != new[name])} & set(change.uncompared())
@@ -175,5 +173,7 @@ def test_a_change_is_shown_or_its_file_is_named(tmp_path, seed, kind):
     for before, after in zip(*outputs, strict=True):
         fields = shown.get((after["kind"], after["metadata"]["name"]), [])
         assert bool(fields) == (before != after)
-        if after["kind"] != "Secret":
-            assert {text for text in leaves(after) - leaves(before) if "PLANTED" not in text} <= leaves(fields)
+        if after["kind"] == "Secret":
+            assert all(field["hidden"] and "new" not in field for field in fields)
+        else:
+            assert leaves(after) - leaves(before) <= leaves(fields)

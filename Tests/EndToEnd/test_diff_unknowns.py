@@ -1,6 +1,4 @@
-"""What martlet diff and martlet validate cannot know is not rejected, not passed over, and not printed."""
-
-import json
+"""What martlet diff and martlet validate cannot know is neither rejected nor passed over."""
 
 import pytest
 
@@ -20,49 +18,6 @@ def application(**source):
 
 def found(home, files):
     return [line for line in Repository(home, files).findings(".") if "missing-schema" not in line]
-
-
-@pytest.mark.parametrize(
-    "deployer",
-    [
-        release(values={"key": "PLANTED", "other": "visible"}),
-        application(helm={"values": "key: PLANTED\nother: visible"}),
-        application(helm={"parameters": [{"name": "key", "value": "PLANTED"}], "values": "other: visible"}),
-        application(chart="visible", helm={"values": "key: PLANTED"}),
-        release(values={"other": "PLANTED"}, valuesFrom=[{"kind": "ConfigMap", "name": "visible"}]),
-    ],
-)
-def test_a_value_that_may_be_part_of_a_secret_is_hidden(tmp_path, deployer):
-    secret = manifest("Secret", "a", """stringData: {a: '{{ print "a:" .Values.key | sha256sum }}'}""")
-    old = chart("web", a=secret)
-    output = Change(tmp_path / "added", old, {"cluster/web.yaml": deployer}).diff().stdout
-    assert "spec." in output and "PLANTED" not in output
-    old["cluster/web.yaml"] = deployer.replace("PLANTED", "PLANTED0")
-    output = Change(tmp_path / "changed", old, {"cluster/web.yaml": deployer}).diff().stdout
-    assert "spec." in output and "PLANTED" not in output
-
-
-def test_the_values_of_a_release_without_secrets_are_shown(tmp_path):
-    change = Change(tmp_path, {**chart("web"), "a.yaml": release()}, {"a.yaml": release(values={"port": 81})})
-    assert change.objects() and change.new_values()["spec.values.port"] == 81
-
-
-def test_a_config_map_with_unrendered_values_shows_only_paths(tmp_path):
-    spec = {"chartRef": {"kind": "OCIRepository", "name": "a"}, "valuesFrom": [{"kind": "ConfigMap", "name": "a"}]}
-    old = {
-        "a/kustomization.yaml": "resources: [a.yaml]\nconfigMapGenerator: [{name: a, files: [values.yaml]}]",
-        "a/a.yaml": custom("HelmRelease", "a", **spec),
-        "a/values.yaml": "a: 1\nb: PLANTED\n",
-    }
-    output = Change(tmp_path, old, {"a/values.yaml": "a: 2\nb: PLANTED\n"}).diff().stdout
-    assert 'data["values.yaml"]' in output and "PLANTED" not in output
-
-
-@pytest.mark.parametrize("text", ["a: PLANTED\nb: 1.25.3", '{"a": ["PLANTED"]}', "A='PLANTED'", "db://a:PLANTED@db"])
-def test_a_copy_of_a_setting_in_a_secret_is_hidden(tmp_path, text):
-    old = {"a.yaml": manifest("Secret", "a", f"stringData: {json.dumps({'a': text})}")}
-    copy = manifest("ConfigMap", "a", "data: {a: 'PLANTED 1.25.3 db://a:other@db db://a:$(A)@db'}")
-    assert "(hidden) 1.25.3 db://a:(hidden)@db db://a:$(A)@db" in Change(tmp_path, old, {"b.yaml": copy}).diff().stdout
 
 
 @pytest.mark.parametrize(
@@ -94,14 +49,6 @@ def test_a_committed_archive_is_rendered_despite_its_version(tmp_path):
         "shop/charts/web-1.0.0.tgz": archive(chart("web")),
     }
     assert "changed Service" in Change(tmp_path, old, {"shop/values.yaml": "web: {port: 81}"}).objects()[0]
-
-
-def test_the_inputs_of_an_unchanged_secret_generator_are_hidden(tmp_path):
-    generator = {"name": "a", "literals": ["a='PLANTED1'"], "envs": ["env"], "files": ["c=file"]}
-    old = {"a/kustomization.yaml": json.dumps({"secretGenerator": [generator]}), "a/env": "b=PLANTED2"}
-    copy = manifest("ConfigMap", "a", "data: {a: PLANTED1 PLANTED2 PLANTED3}")
-    output = Change(tmp_path, {**old, "a/file": "PLANTED3"}, {"b/map.yaml": copy}).diff().stdout
-    assert "(hidden) (hidden) (hidden)" in output
 
 
 @pytest.mark.parametrize(
@@ -183,54 +130,6 @@ def test_what_another_tool_may_complete_is_only_not_rendered(tmp_path, source):
     assert {line.split()[1] for line in found(tmp_path, files)} == {"not-rendered?"}
 
 
-@pytest.mark.parametrize(
-    "old",
-    [
-        chart("web", "a: PLANTED", a=manifest("Secret", "a", 'stringData: {a: {{ print "u:" .Values.a | b64enc }} }')),
-        {
-            "a.yaml": flux("web", "web", postBuild={"substitute": {"A": "PLANTED"}}),
-            "web/a.yaml": manifest("Secret", "a", "stringData: {a: '${A}'}"),
-        },
-        {
-            "web/kustomization.yaml": "resources: [a.yaml]\npatches: [{target: {name: a}, path: b.yaml}]",
-            "web/a.yaml": manifest("Secret", "a", "data: {a: ''}"),
-            "web/b.yaml": "- {op: add, path: /data/a, value: UExBTlRFRA==}",
-        },
-    ],
-)
-def test_the_secrets_of_unchanged_units_are_hidden(tmp_path, old):
-    change = Change(tmp_path, old, {"b/map.yaml": manifest("ConfigMap", "a", "data: {a: PLANTED}")})
-    assert change.objects() and change.new_values() == {"data.a": "(hidden)"}
-
-
-def test_values_in_an_annotation_and_for_k3s_are_hidden(tmp_path):
-    rest = "  annotations: {kubectl.kubernetes.io/last-applied-configuration: PLANTED}\nspec: {valuesContent: PLANTED}"
-    change = Change(tmp_path, {"a.yaml": service()}, {"b.yaml": manifest("HelmChart", "a", rest, "helm.cattle.io/v1")})
-    assert change.objects() and list(change.new_values().values()) == [None, None]
-
-
-def test_validate_quotes_no_value_of_a_secret(tmp_path):
-    files = chart("web", a=manifest("ConfigMap", "{{ trunc 6 .Values.a }}", "  labels: {a: _{{ trunc 5 .Values.a }} }"))
-    files["a.yaml"] = release(valuesFrom=[{"kind": "Secret", "name": "a"}])
-    files["b.yaml"] = manifest("Secret", "a", "stringData: {values.yaml: 'a: PLANTED'}")
-    done = Repository(tmp_path, files).run(".", "--json")
-    assert done.returncode == 1 and "(hidden)" in done.stdout and "PLANT" not in done.stdout + done.stderr
-
-
-@pytest.mark.parametrize(
-    "helm",
-    [
-        {"valuesObject": {"image": {"tag": "old"}, "key": "old-key"}},
-        {"values": "image: {tag: old}\nkey: old-key"},
-        {"parameters": [{"name": "image.tag", "value": "old"}, {"name": "key", "value": "old-key"}]},
-    ],
-)
-def test_the_tag_of_an_unrendered_release_is_shown(tmp_path, helm):
-    old = application(chart="a", helm=helm)
-    change = Change(tmp_path, {"a.yaml": old}, {"a.yaml": old.replace("old", "new")})
-    assert change.objects() and set(change.new_values().values()) == {"new", None}
-
-
 @pytest.mark.parametrize("file", ["/common.yaml", "../../common.yaml", "$values/common.yaml"])
 def test_an_unrendered_deployment_is_named_for_shared_values(tmp_path, file):
     source = {"repoURL": URL, "path": "web/{{name}}", "helm": {"valueFiles": [file]}}
@@ -252,24 +151,3 @@ def test_a_pattern_does_not_depend_on_the_whole_repository(tmp_path, pattern, fi
     change = Change(tmp_path, old, {file: "a: 2"})
     is_input = file != "README.md"
     assert change.objects(status=int(is_input)) == [] and ("a/set.yaml" in change.uncompared()) == is_input
-
-
-def test_validate_hides_values_but_no_fields_or_names(tmp_path):
-    files = {
-        "a.yaml": manifest("ConfigMap", "postgres", "  labels: {a: _PLANTED}"),
-        "b.yaml": manifest("Secret", "a", "stringData: {a: postgres, b: labels, c: PLANTED}"),
-        "c.yaml": manifest("ConfigMap", "wrong-type", "data: [PLANTED]"),
-    }
-    output = Repository(tmp_path, files).run(".", "--json").stdout
-    assert '"name":"postgres"' in output and "metadata.(hidden)" not in output and "PLANTED" not in output
-
-
-def test_the_values_in_a_renamed_config_map_are_hidden(tmp_path):
-    old = {
-        "a/kustomization.yaml": "namePrefix: live\nresources: [a.yaml, b.yaml]",
-        "a/a.yaml": release(valuesFrom=[{"kind": "ConfigMap", "name": "values"}]),
-        "a/b.yaml": manifest("ConfigMap", "values", "data: {values.yaml: 'auth: {digest: old}'}"),
-        **chart("web", a=manifest("Secret", "a")),
-    }
-    change = Change(tmp_path, old, {"a/b.yaml": old["a/b.yaml"].replace("old", "new")})
-    assert change.objects() and list(change.new_values().values()) == [None]

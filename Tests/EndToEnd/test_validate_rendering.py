@@ -122,8 +122,9 @@ def test_what_cannot_be_rendered_is_not_checked(tmp_path):
     ]
     assert repository.findings(".") == expected
     assert "set the host" in str(repository.report) and "martlet-render" not in str(repository.report)
-    unrendered = [line.replace("build-failed", "not-rendered?") for line in expected[1:]]
-    assert repository.findings(".", path="") == ["a/kustomization.yaml:1 not-rendered?", *unrendered]
+    assert [line for line in repository.findings(".", path="") if "missing-renderer" in line] == [
+        f"{file}:1 missing-renderer" for file in ("a/kustomization.yaml", "c/kustomization.yaml", "chart/Chart.yaml")
+    ]
     assert "helm is not on the PATH" in str(repository.report)
     assert repository.findings("chart", "--fail-on-unchecked") == ["chart/Chart.yaml:1 not-rendered"]
 
@@ -214,7 +215,7 @@ def test_renderers_write_and_fetch_only_what_is_allowed(tmp_path):
         repository = Repository(tmp_path, {"app/kustomization.yaml": kustomization, "web.yaml": service()})
         [finding] = repository.findings(".")
         done = repository.run(".", "--allow-network", prepare=hide_landlock)
-        assert done.returncode == 0 and "cannot be confined" in done.stderr and "Landlock" in done.stdout
+        assert done.returncode == 1 and "cannot be confined" in done.stdout and "Landlock" in done.stdout
         assert finding.endswith("not-rendered?") and requests == []
         [finding] = repository.findings(".", "--allow-network")
         assert finding.endswith("not-rendered?") and not (tmp_path / "elsewhere").exists()

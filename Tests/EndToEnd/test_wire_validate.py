@@ -47,20 +47,20 @@ def test_the_demo_is_valid(tmp_path: pathlib.Path) -> None:
 def test_text_and_exit_status(files: pathlib.Path) -> None:
     done = validate(files, "-f", "all", "-f", "-", stdin="\na: [")
     assert [line.split(": ")[:2] for line in done.stdout.splitlines()] == [
-        ["all/custom.yml:2", "warning"],
+        ["all/custom.yml:2", "error"],
         ["all/inner/a,b.yaml:5", "error"],
         ["all/inner/a,b.yaml:6", "error"],
         ["<stdin>:3", "error"],
     ]
-    assert (done.returncode, done.stderr) == (1, "2 objects, 3 errors, 1 warning; not checked: 1 object\n")
-    assert validate(files, "all", "--validate=warn").returncode == 0
-    assert validate(files, "all/custom.yml", "--warnings-as-errors").returncode == 1
+    assert done.returncode == 1 and done.stderr.endswith("2 objects, 4 errors, 0 warnings; not checked: 1 object\n")
+    assert validate(files, "all", "--validate=warn", "--no-fail-on-unchecked").returncode == 0
+    assert validate(files, "all/custom.yml", "--warnings-as-errors", "--no-fail-on-unchecked").returncode == 1
     assert validate(files, "-f", "missing.yaml").returncode == 66
     assert validate(files, "-f", "-").returncode == 65
 
 
 def test_formats_for_programs(files: pathlib.Path) -> None:
-    report = json.loads(validate(files, "all", "--json").stdout)
+    report = json.loads(validate(files, "all", "--json", "--no-fail-on-unchecked").stdout)
     assert [report[count] for count in ("objects", "skipped", "errors", "warnings")] == [2, 1, 2, 1]
     assert report["findings"][2] == {
         "file": "all/inner/a,b.yaml",
@@ -75,7 +75,7 @@ def test_formats_for_programs(files: pathlib.Path) -> None:
         "message": 'unknown field "imutable"',
         "suggestion": 'did you mean "immutable"?',
     }
-    suites = ElementTree.fromstring(validate(files, "all", "-o", "junit").stdout)
+    suites = ElementTree.fromstring(validate(files, "all", "-o", "junit", "--no-fail-on-unchecked").stdout)
     assert [suites.get(count) for count in ("tests", "failures", "skipped")] == ["2", "1", "1"]
     assert [failure.get("message") for failure in suites.iter("failure")] == ['unknown field "d<a>,%""']
     annotation = validate(files, "./all", "-o", "github").stdout.splitlines()[1]
@@ -87,7 +87,7 @@ def test_formats_for_programs(files: pathlib.Path) -> None:
 def test_previous_version(tmp_path: pathlib.Path) -> None:
     old = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\nimmutable: true\ndata: {a: old}\n"
     (tmp_path / "old.yaml").write_text(old)
-    done = validate(tmp_path, "--previous", "old.yaml", stdin=old.replace("old", "new"))
+    done = validate(tmp_path, "--previous", "old.yaml", "--show-values", stdin=old.replace("old", "new"))
     assert done.stdout.startswith("<stdin>:5: error: ConfigMap a: data: Forbidden: field is immutable")
 
 

@@ -51,7 +51,7 @@ private final class Example {
     /// Returns lines such as `web.yaml:7 error invalid-value`.
     func lines(_ verdicts: [Verdict]) -> [String] {
         verdicts.flatMap { verdict in
-            verdict.findings.filter { $0.rule != .missingSchema && !$0.message.contains("on the PATH") }.map {
+            verdict.findings.filter { $0.rule != .missingSchema && $0.rule != .missingRenderer }.map {
                 "\(root.appending(verdict.origin.file).relative(to: root)):\($0.line) \($0.severity) \($0.rule.rawValue)"
             }
         }.sorted()

@@ -32,11 +32,13 @@ package struct Finding: Hashable, Sendable {
     package var otherUnitCount: Int = 0
 
     package init(
-        rule: Rule, severity: Severity, line: Int, field: String = "", message: String, suggestion: String? = nil
+        rule: Rule, severity: Severity, line: Int, file: String? = nil, field: String = "", message: String,
+        suggestion: String? = nil
     ) {
         self.rule = rule
         self.severity = severity
         self.line = line
+        self.file = file
         self.field = field
         path = field
         self.message = message

@@ -36,6 +36,34 @@ package struct Report: Sendable {
             + (templatesWithoutOutput > 0 ? "; \(Self.counted(templatesWithoutOutput, "template")) gave no output" : "")
     }
 
+    /// Lines that say what is not checked, each with the way to get it checked.
+    package var unchecked: [String] {
+        let found = all.filter { Rule.unchecked.contains($0.1.rule) || $0.1.rule == .missingRenderer }
+        return Dictionary(grouping: found) { Self.remedy(for: $0.1) }.map { remedy, group in
+            let subjects: [String] = group.map { verdict, finding in
+                (finding.rule == .missingSchema ? verdict.identity?.kind : nil) ?? verdict.origin.file
+            }
+            let names: [String] = Set(subjects).sorted()
+            let others: String = names.count > 3 ? " and \(names.count - 3) more" : ""
+            return "not checked: \(names.prefix(3).joined(separator: ", "))\(others): \(remedy)".printable
+        }.sorted()
+    }
+
+    /// Whether something is an error because it is not checked.
+    package var failsOnUnchecked: Bool {
+        all.contains { $0.1.severity == .error && Rule.unchecked.contains($0.1.rule) }
+    }
+
+    private static func remedy(for finding: Finding) -> String {
+        switch finding.rule {
+        case .missingSchema:
+            "pass the CRDs with --schemas, or use --schemas https://raw.githubusercontent.com/datreeio/CRDs-catalog/main"
+        case .notChecked: "check it with `kubectl apply --dry-run=server`, and exclude it in .martlet.yaml"
+        default:
+            finding.suggestion ?? "pipe the rendered objects into this command, and exclude the file in .martlet.yaml"
+        }
+    }
+
     package static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 
     package func rendered(as format: Format) -> String {

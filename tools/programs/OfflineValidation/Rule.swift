@@ -5,6 +5,7 @@ package enum Rule: String, CaseIterable, Sendable {
     case syntax
     case notAManifest = "not-a-manifest"
     case notRendered = "not-rendered"
+    case missingRenderer = "missing-renderer"
     case buildFailed = "build-failed"
     case missingPath = "missing-path"
     case unlistedFile = "unlisted-file"
@@ -41,11 +42,15 @@ package enum Rule: String, CaseIterable, Sendable {
     case clientSideApply = "client-side-apply"
     case objectSize = "object-size"
 
+    /// The rules that say that something is not checked.
+    package static let unchecked: Set<Rule> = [.missingSchema, .notRendered, .notChecked, .uncheckedFile]
+
     package var summary: String {
         switch self {
         case .syntax: "The file is not valid YAML, JSON or protobuf"
         case .notAManifest: "The document is not a Kubernetes object"
         case .notRendered: "A chart or a kustomization could not be rendered"
+        case .missingRenderer: "Helm or kustomize is missing, does not start, or has no sandbox"
         case .buildFailed: "A chart or a kustomization is broken"
         case .missingPath: "A kustomization, or an object of Flux or Argo CD, names a path that does not exist"
         case .unlistedFile: "A manifest or a directory is not listed in its kustomization"

@@ -11,11 +11,7 @@ package struct Permissions: Sendable {
     private(set) var repositories: Set<Path> = []
 
     static let outsideRemedy = "move it into the repository, or name its directory on the command line"
-
-    /// Whether helm and kustomize may do what writes files. Plugins are allowed only for a trusted repository.
-    var renderersMayWrite: Bool { hasSandbox || plugins }
-    var renderersMayDownload: Bool { network && renderersMayWrite }
-    var downloadRemedy: String { renderersMayWrite ? "--allow-network downloads it" : RenderSandbox.remedy }
+    static let downloadRemedy = "--allow-network downloads it"
 
     /// Permits the git repositories of directories. Without one, permits the working directory if it is above them.
     mutating func permitReading(around directories: [Path]) {

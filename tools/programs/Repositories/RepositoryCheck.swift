@@ -18,6 +18,9 @@ package struct RepositoryCheck {
         package var clusterDefinitions: [Manifest] = []
         /// Whether named files are treated like the files in a directory.
         package var ignoresNonManifests = false
+        /// Whether values are printed even if git does not track their files.
+        package var showsValues = false
+        var tracked = TrackedFiles()
         var allowsEmptyStreams = false
         /// Whether all units that can affect the checked ones are rendered.
         var confirmsFindings = false
@@ -46,11 +49,28 @@ package struct RepositoryCheck {
     /// - Throws: ``RepositoryError``, ``InputError``.
     package static func run(_ paths: [String], _ options: Options) async throws -> Results {
         var options: Options = options
+        await options.tracked.add(around: paths + options.previous, environment: options.environment)
+        let directories: [Path] = PathNames(paths).directories
+        guard options.previous.count == 1, Files.isDirectory(options.previous[0]), !directories.isEmpty else {
+            return try await run(paths, without: options.previous, options)
+        }
+        let given: String = options.previous[0]
+        return try await EarlierVersion.using(.directory(given), of: directories, options) { version in
+            var options: Options = version.options
+            if version.trees.previous != version.original {
+                let place: String = Path(resolving: given).relative(to: version.original)
+                options.previous = [version.trees.previous.appending(place).description]
+            }
+            return try await run(paths, without: [given], options)
+        }
+    }
+
+    private static func run(_ paths: [String], without earlier: [String], _ options: Options) async throws -> Results {
+        var options: Options = options
         options.permissions.permitReading(around: PathNames(paths + options.previous).directories)
         let sources: [SchemaSource] = try await schemaSources(options)
-        let others: [String] = options.previous + sources.compactMap(\.catalogDirectory)
+        let others: [String] = earlier + sources.compactMap(\.catalogDirectory)
         var repository = try await Repository(paths, without: others, options)
-        warnIfUnconfined(repository, options)
         let previous: PreviousVersions? = try await previousVersions(of: repository, at: paths, options)
         let results: Results = try await check(repository, previous, sources, options)
         guard let changed = options.changedPaths else { return results }
@@ -62,14 +82,6 @@ package struct RepositoryCheck {
         options.confirmsFindings = true
         repository = try await Repository(paths, without: others, options)
         return try await check(repository, previous, sources, options)
-    }
-
-    static func warnIfUnconfined(_ repository: Repository, _ options: Options) {
-        let hasRenderers: Bool = repository.units.contains { $0.needsRendering && $0.isSelected }
-        guard hasRenderers, !options.permissions.renderersMayWrite else { return }
-        LogOutput.writeLine(
-            "warning: helm and kustomize cannot be confined, so they can read files outside the repository, and "
-                + "downloads and helmCharts are left out: \(RenderSandbox.remedy)")
     }
 
     /// The sources in the settings have the limits of everything else in the repository.
@@ -96,9 +108,6 @@ package struct RepositoryCheck {
     ) async throws -> Results {
         try await using(repository, previous, sources, options) { check in
             try await check.checkUnits()
-            var secrets: [[UInt8]] = try await KnownSecrets.values(in: repository, printing: check.results.quotedValues)
-            if let previous { secrets += KnownSecrets.values(in: previous.repository) }
-            check.results.apply(SecretMask(secrets))
             return check.results
         }
     }
@@ -110,11 +119,12 @@ package struct RepositoryCheck {
     ) async throws -> Outcome {
         do {
             let validator = try Validator(settings: options.validation)
+            let units: [Unit] = repository.units.filter { !$0.isIncluded }
             var check = RepositoryCheck(
                 options: options, repository: repository, previous: previous, validator: validator,
-                definitions: Definitions(repository.units, sources: sources, validator: validator),
-                setup: SharedSetup(repository.units, named: repository.names.directories),
-                fragments: Fragments(repository), patches: ControllerPatches(repository.units),
+                definitions: Definitions(units, sources: sources, validator: validator),
+                setup: SharedSetup(units, named: repository.names.directories),
+                fragments: Fragments(repository), patches: ControllerPatches(units),
                 results: Results(of: repository, options.settings))
             let outcome: Outcome
             do { outcome = try await body(&check) } catch {
@@ -138,16 +148,17 @@ package struct RepositoryCheck {
         options.changed = nil
         options.allowsEmptyStreams = true
         let previous = try await Repository(options.previous, without: paths, options)
-        let mask = SecretMask(KnownSecrets.values(in: previous))
+        // These messages can quote a value, and a run on that version shows them.
         for unit in previous.units {
             for case .failure(let problem) in unit.entries {
+                let place = "\(problem.origin.file):\(problem.origin.line ?? 1)"
                 LogOutput.writeLine(
-                    "warning: --previous: \(problem.origin.file):\(problem.origin.line ?? 1): "
-                        + mask.masked(text: problem.message))
+                    "warning: --previous: \(place) is not a valid object: validate that version to see why")
             }
-            guard unit.needsRendering, !unit.isRendered, !unit.isRemote, let reason = unit.notes.last?.findings.first
-            else { continue }
-            LogOutput.writeLine("warning: --previous: \(unit.title(names)): \(mask.masked(text: reason.message))")
+            guard !unit.isAsApplied, !unit.isRemote else { continue }
+            LogOutput.writeLine(
+                "warning: --previous: \(unit.title(names)) is not rendered, so its objects count as new: "
+                    + "validate that version to see why")
         }
         return PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace)
     }
@@ -157,7 +168,13 @@ package struct RepositoryCheck {
         defer { progress.clear() }
         let changed: [Path]? = options.changedPaths
         for (index, unit) in repository.units.enumerated() where unit.isSelected {
-            for verdict in notes(of: unit) + (try await verdicts(for: unit, at: index)).compactMap(\.self) {
+            let objects: [Verdict] = try await verdicts(for: unit, at: index).compactMap(\.self)
+            let notes: [Verdict] = self.notes(of: unit).map { note in
+                let isLast: Bool = note.findings == unit.notes.last?.findings
+                let quotesTool: Bool = note.findings.contains { $0.rule == .buildFailed } || unit.quotesTool && isLast
+                return results.hiding(note, for: quotesTool ? unit.privacy : nil)
+            }
+            for verdict in unit.isIncluded ? objects.compactMap({ ownErrors(in: $0, of: unit) }) : notes + objects {
                 if let changed, !unit.needsRendering {
                     let file = Path(resolving: verdict.origin.file)
                     guard changed.contains(where: { $0.contains(file) }) else { continue }
@@ -180,7 +197,7 @@ package struct RepositoryCheck {
     }
 
     private mutating func account(for changed: [Path]) {
-        let files = ChangedFiles(in: repository)
+        let files = ChangedFiles(in: repository, for: repository.units.filter(\.isSelected))
         let reported = Set(results.reportedFiles.map { Path(resolving: $0) })
         for file in changed where !file.isDirectory && !reported.contains(file) {
             switch options.settings.excludes(file) ? .unused : files.use(of: file) {
@@ -193,6 +210,27 @@ package struct RepositoryCheck {
                 results.add(Verdict(file: repository.names[file], finding))
             }
         }
+    }
+
+    /// Returns the errors that only an included kustomization has, if there are any.
+    ///
+    /// It may leave fields to those that include it. So only what an overlay itself sets wrongly stays an error.
+    private func ownErrors(in given: Verdict, of unit: Unit) -> Verdict? {
+        var verdict: Verdict = given
+        verdict.isSkipped = false
+        verdict.findings.removeAll { $0.severity == .warning || results.has($0, of: given) }
+        let top: Kustomization = unit.kustomizations[0]
+        let isOverlay: Bool = unit.kustomizations.dropFirst().contains { !$0.isComponent }
+        let isComplete: Bool = !verdict.findings.contains { $0.rule == .requiredValue }
+        for (index, finding) in verdict.findings.enumerated() {
+            let file = Path(resolving: finding.file ?? verdict.origin.file)
+            guard !isOverlay || !isComplete || !(top.patches + top.resources + [top.file]).contains(file) else {
+                continue
+            }
+            verdict.findings[index].severity = .warning
+            verdict.findings[index].suggestion = "only if this kustomization is applied without those that include it"
+        }
+        return verdict.findings.isEmpty ? nil : verdict
     }
 
     /// A chart that asks for values is broken if its previous version has rendered without them.
@@ -239,6 +277,8 @@ package struct RepositoryCheck {
         }
         let sources = SourceMap(unit, repository.names)
         let deployments: Deployments? = repository.deployments(of: unit)
+        // The error of an update can quote the earlier version.
+        let earlierPrivacy: Privacy? = verdicts.allSatisfy(\.findings.isEmpty) ? nil : previous?.privacy(before: unit)
         return zip(unit.entries, verdicts).map { entry, verdict in
             var verdict: Verdict = verdict
             if let manifest = entry.manifest {
@@ -258,10 +298,11 @@ package struct RepositoryCheck {
                 verdict.findings += deployments?.findings(about: manifest) ?? []
             }
             if unit.isRendered { verdict = sources.located(verdict, of: entry.manifest) }
-            if unit.release?.hasSecretValues == true {
-                verdict.findings = verdict.findings.map(SecretMask.withoutValue)
+            guard !verdict.findings.isEmpty else { return verdict }
+            if let manifest = entry.manifest {
+                verdict.findings = verdict.findings.map { $0.withoutSecrets(of: manifest) }
             }
-            return verdict
+            return results.hiding(verdict, for: repository.privacy(ofFile: entry.file, in: unit) ?? earlierPrivacy)
         }
     }
 

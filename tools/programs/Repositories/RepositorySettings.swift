@@ -9,6 +9,8 @@ package struct RepositorySettings: Sendable {
     /// As for the flag: `A=true`.
     package private(set) var featureGates: [String] = []
     package private(set) var schemas: [String] = []
+    package var failsOnUnchecked = true
+    private(set) var file: Path?
     /// The directory of the file.
     private(set) var root: Path?
     private(set) var variables: [String: String] = [:]
@@ -51,13 +53,15 @@ package struct RepositorySettings: Sendable {
             guard let node = nodes.first else { return }
             guard nodes.count == 1 else { throw nodes[1].problem("write the settings as one document") }
             if let key = content.repeatedKeys.first { throw key }
+            self.file = Path(resolving: file)
             try read(node, root: root)
         } catch { throw RepositoryError(.settings, "\(file):\(error.line): \(error.message)") }
     }
 
     private mutating func read(_ node: Node, root: Path) throws(ConfigurationFile.Problem) {
         self.root = root
-        try node.allow("kubernetesVersion", "featureGates", "schemas", "variables", "charts", "exclude")
+        try node.allow(
+            "kubernetesVersion", "featureGates", "schemas", "failOnUnchecked", "variables", "charts", "exclude")
         kubernetesVersion = try node["kubernetesVersion"]?.text()
         for (name, value) in try node["featureGates"]?.members() ?? [] {
             let text: String = try value.text()
@@ -67,6 +71,7 @@ package struct RepositorySettings: Sendable {
             let text: String = try source.text()
             schemas.append(text.contains("://") ? text : try source.path(in: root).relative(to: Path(resolving: ".")))
         }
+        failsOnUnchecked = try node["failOnUnchecked"]?.bool() ?? true
         for (name, value) in try node["variables"]?.members() ?? [] { variables[name] = try value.text() }
         for chart in node["charts"]?.elements ?? [] { charts.append(try Self.chart(chart, root: root)) }
         for entry in node["exclude"]?.elements ?? [] { exclusions.append(try Self.exclusion(entry, root: root)) }
@@ -147,6 +152,11 @@ private struct Node {
     func text() throws(ConfigurationFile.Problem) -> String {
         guard let text = outline.spelling else { throw problem("expected a string, a number or a Boolean") }
         return text
+    }
+
+    func bool() throws(ConfigurationFile.Problem) -> Bool {
+        guard case .bool(let flag) = value else { throw problem("expected true or false") }
+        return flag
     }
 
     func texts() throws(ConfigurationFile.Problem) -> [String] {

@@ -18,7 +18,7 @@ package struct Results {
     }
 
     private var kept: [Verdict] = []
-    private let settings: RepositorySettings
+    package let settings: RepositorySettings
     private let skippedFiles: String?
     private let excludedFileCount: Int
     private var excludedObjectCount = 0
@@ -26,10 +26,11 @@ package struct Results {
     var otherToolsCount: Int
     /// The changed files that no unit uses.
     package internal(set) var unrelatedFiles: [String] = []
+    /// Why the findings lack their messages.
+    private var privacies: Set<Privacy> = []
     private var reported: [Place: Occurrence] = [:]
     private let hasRendered: Bool
     private let hasDirectories: Bool
-    private let encryptedFileCount: Int
     /// Says for each deployment whether it is rendered as deployed.
     private let deployments: [Bool]
     package let templatesWithoutOutput: Int
@@ -44,7 +45,6 @@ package struct Results {
         deployments = repository.units.filter { $0.deployment != nil && $0.isSelected }.map {
             $0.isRendered && !$0.notes.contains(where: \.isSkipped)
         }
-        encryptedFileCount = repository.encryptedCount
         templatesWithoutOutput = repository.templatesWithoutOutput
     }
 
@@ -63,7 +63,7 @@ package struct Results {
         ]
         return kept.contains { verdict in
             verdict.findings.contains {
-                $0.rule == .unlistedFile
+                $0.rule == .unlistedFile || $0.rule == .missingSchema && settings.failsOnUnchecked
                     || verdict.identity != nil && ($0.severity == .error || warnings.contains($0.rule))
             }
         }
@@ -110,15 +110,29 @@ package struct Results {
                 ? "not rendered as deployed: \(deployments.count { !$0 }) of \(Report.counted(deployments.count, "deployment"))"
                 : nil,
             otherToolsCount > 0 ? "skipped \(Report.counted(otherToolsCount, "document")) of other tools" : nil,
-            encryptedFileCount > 0 ? "skipped \(Report.counted(encryptedFileCount, "file")) that git-crypt locks" : nil,
             excluded.isEmpty ? nil : "the settings exclude \(excluded.joined(separator: ", "))",
         ].compactMap(\.self)
     }
 
-    /// The strings that the findings reject.
-    var quotedValues: String { Set(kept.flatMap(\.findings).compactMap(\.value)).joined(separator: "\n") }
+    /// Lines that say why values are hidden.
+    package var hints: [String] { Privacy.hints(privacies) }
 
-    mutating func apply(_ mask: SecretMask) { kept = kept.map(mask.masked(verdict:)) }
+    /// Returns the verdict with only the fields and the rules of its findings, if there is a reason.
+    mutating func hiding(_ given: Verdict, for privacy: Privacy?) -> Verdict {
+        guard let privacy else { return given }
+        var verdict: Verdict = given
+        verdict.findings = given.findings.map(\.withoutValues)
+        if verdict.findings != given.findings { privacies.insert(privacy) }
+        return verdict
+    }
+
+    /// Whether a finding of the rule is already reported at the same line.
+    func has(_ finding: Finding, of verdict: Verdict) -> Bool {
+        let file: String = finding.file ?? verdict.origin.file
+        return reported.keys.contains {
+            $0.file == file && $0.finding.line == finding.line && $0.finding.rule == finding.rule
+        }
+    }
 
     func excludes(_ file: String, object: ObjectIdentity?, rule: Rule? = nil) -> Bool {
         !settings.exclusions.isEmpty && settings.excludes(Path(resolving: file), object: object, rule: rule)
@@ -129,7 +143,8 @@ package struct Results {
         guard !excludes(verdict.origin.file, object: verdict.identity) else { return excludedObjectCount += 1 }
         var result: Verdict = verdict
         result.findings = []
-        for finding in verdict.findings.sorted(by: { $0.line < $1.line }) {
+        for var finding in verdict.findings.sorted(by: { $0.line < $1.line }) {
+            if finding.rule == .syntax { finding.message = Finding.withoutQuotation(finding.message) }
             let file: String = finding.file ?? verdict.origin.file
             guard !excludes(file, object: verdict.identity, rule: finding.rule) else {
                 excludedFindingCount += 1

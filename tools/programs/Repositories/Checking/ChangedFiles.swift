@@ -17,17 +17,16 @@ struct ChangedFiles {
     private let unrenderedSources: Set<Path>
 
     private static let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
-    private static let inputExtensions: Set<String> = [
-        "yaml", "yml", "json", "tpl", "tmpl", "gotmpl", "j2", "jinja", "jsonnet", "libsonnet", "cue", "k", "pkl",
-        "dhall",
-        "star", "env", "tgz",
-    ]
+    private static let inputExtensions: Set<String> = ObjectFiles().extensions.union([
+        "tpl", "tmpl", "gotmpl", "j2", "jinja", "jsonnet", "libsonnet", "cue", "k", "pkl", "dhall", "star", "env",
+        "tgz",
+    ])
     private static let inputNames: Set<String> = Set(
         Chart.lockNames + ["helmfile.lock", "Kustomization", ".sourceignore"])
 
-    init(in repository: Repository) {
+    /// - Parameter selected: The units that count.
+    init(in repository: Repository, for selected: [Unit]) {
         self.repository = repository
-        let selected: [Unit] = repository.units.filter(\.isSelected)
         units = selected.filter { $0.needsRendering && !$0.isUnavailable }.map { ($0, Set($0.inputs)) }
         func files(of units: [Unit]) -> Set<Path> {
             Set(Set(units.flatMap { $0.entries.map(\.file) }).map { Path(resolving: $0) })

@@ -6,8 +6,8 @@ import Wire
 /// kustomization that is not rendered.
 struct Fragments {
     private let base: Path
-    /// The objects that the kustomization of each directory contributes to.
-    private var targets: [Path: [[ObjectIdentity]]] = [:]
+    /// The directories that have a kustomization.
+    private let kustomized: Set<Path>
     private let unlisted: Set<Path>
     private var templates: [String: Bool] = [:]
 
@@ -17,10 +17,7 @@ struct Fragments {
     init(_ repository: Repository) {
         base = repository.names.base
         unlisted = Set(repository.unlisted.map(\.file))
-        for unit in repository.units where !unit.kustomizations.isEmpty {
-            let objects: [ObjectIdentity] = unit.manifests.map(\.identity)
-            for kustomization in unit.kustomizations { targets[kustomization.directory, default: []].append(objects) }
-        }
+        kustomized = Set(repository.units.flatMap(\.kustomizations).map(\.directory))
     }
 
     /// Replaces the errors that come from missing parts with one warning.
@@ -30,10 +27,17 @@ struct Fragments {
         let isIncomplete: Bool = errors.contains { $0.rule == .requiredValue }
         let isRenamed: Bool =
             manifest.identity.kind == "Namespace" && unit.kustomizations.contains { $0.content["namespace"] != nil }
+        let file = Path(resolving: manifest.origin.file)
+        let isPart: Bool = isIncomplete || errors.contains(where: Self.isDirective)
         let reason: String
+        var rule: Rule = .notRendered
         if !unit.kustomizations.isEmpty, isIncomplete || isRenamed {
             reason = "the object is incomplete without its kustomization"
-        } else if errors.contains(where: Self.isDirective) || isIncomplete && looksLikePatch(manifest, in: unit) {
+        } else if isPart, !unit.needsRendering, file.lineage.contains(where: kustomized.contains) {
+            // Nothing applies such a file, so it is no error that it is not checked.
+            rule = .unlistedFile
+            reason = "the object is incomplete, and no kustomization uses it"
+        } else if errors.contains(where: Self.isDirective) || isIncomplete && looksLikePatch(file) {
             reason = "the object is incomplete, and looks like a patch that no kustomization uses"
         } else if isIncomplete, isTemplate(manifest.origin.file) {
             reason = "the file is a ytt template"
@@ -46,11 +50,12 @@ struct Fragments {
             !Self.certainRules.contains($0.rule) || Self.isDirective($0) || !Self.isWritten($0, in: manifest)
         }
         // Such a file has its own warning.
-        guard !unlisted.contains(Path(resolving: manifest.origin.file)) else { return }
+        guard !unlisted.contains(file) else { return }
         verdict.findings.append(
             Finding(
-                rule: .notRendered, severity: .warning, line: manifest.origin.line ?? 1,
-                message: "not checked: \(reason)", suggestion: first.message))
+                rule: rule, severity: .warning, line: manifest.origin.line ?? 1,
+                message: "not checked: \(reason)" + (first.field.isEmpty ? "" : " (\(first.field))"),
+                suggestion: unit.needsRendering ? "resolve what keeps its kustomization from rendering" : nil))
     }
 
     /// The directives of ytt are comments, so its templates are valid YAML without some values.
@@ -71,13 +76,8 @@ struct Fragments {
             && ["$patch", "$retainKeys", "$setElementOrder"].contains { finding.path.contains($0) }
     }
 
-    private func looksLikePatch(_ manifest: Manifest, in unit: Unit) -> Bool {
-        let words: [Substring] = Path(resolving: manifest.origin.file).relative(to: base).lowercased().split {
-            !$0.isLetter
-        }
-        let object: ObjectIdentity = manifest.identity
+    private func looksLikePatch(_ file: Path) -> Bool {
+        let words: [Substring] = file.relative(to: base).lowercased().split { !$0.isLetter }
         return words.contains("patch") || words.contains("patches")
-            || targets[unit.directory]?.joined().contains { $0.kind == object.kind && $0.name.contains(object.name) }
-                == true
     }
 }

@@ -11,7 +11,6 @@ struct Deployment: Sendable {
     /// A deploying object.
     struct Owner: Sendable {
         let identity: ObjectIdentity
-        let orphans: Bool
 
         /// An object without a namespace can be in any.
         func isSame(as other: Owner) -> Bool {

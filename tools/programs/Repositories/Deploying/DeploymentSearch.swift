@@ -221,8 +221,8 @@ struct DeploymentSearch {
         let place: String = parent.deployment == nil ? start.relative(to: deployment.root) : ""
         unit.variant = "\(parent.variant) \(place) \(deployed.manifest.identity.title) \(number)"
         unit.ancestors = parent.ancestors + [parent.id]
-        unit.owners =
-            parent.owners + [Deployment.Owner(identity: deployed.manifest.identity, orphans: deployment.orphans)]
+        unit.owners = parent.owners + [Deployment.Owner(identity: deployed.manifest.identity)]
+        unit.privacy = parent.privacy ?? Privacy(ofFile: deployment.file, options)
         unit.deployer = parent.deployer ?? Unit.Deployer(path: start, values: parent.release?.values ?? [])
         if let chart = unit.chart {
             unit.files = all.first { $0.file == chart.file }?.files ?? []

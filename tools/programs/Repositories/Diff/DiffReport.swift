@@ -20,8 +20,12 @@ package struct DiffReport {
 
     /// What is not compared may have changed.
     package var hasChanges: Bool { !units.isEmpty || !omissions.isEmpty }
-    /// Whether a unit or a document of the current version could not be rendered or read.
-    package var hasFailed: Bool { omissions.contains { $0.isWhole && !$0.isRemote && $0.version == .current } }
+    /// Whether a unit or a document of the current version could not be rendered or read, or a renderer is missing.
+    package var hasFailed: Bool {
+        omissions.contains { $0.lacksRenderer || $0.isWhole && !$0.isRemote && $0.version == .current }
+    }
+    /// Lines that say why values are hidden.
+    package var hints: [String] { Privacy.hints(Set(units.flatMap(\.privacies))) }
 
     /// `1 added, 2 changed, 0 removed in 2 units; 1 restart`
     package var summary: String {
@@ -43,12 +47,6 @@ package struct DiffReport {
         case .markdown: markdown
         case .json: json
         }
-    }
-
-    /// The values of all fields, as JSON.
-    var valuesText: String {
-        let values: [Value] = units.flatMap(\.objects).flatMap(\.fields).flatMap { [$0.old, $0.new].compactMap { $0 } }
-        return Set(values).map { String(decoding: $0.json, as: UTF8.self) }.joined(separator: "\n")
     }
 
     var groups: [Group] {
@@ -130,7 +128,8 @@ package struct DiffReport {
         return .object([
             "change": .string(object.kind.rawValue), "apiVersion": .string(object.identity.apiVersion),
             "kind": .string(object.identity.kind), "namespace": .string(object.identity.namespace),
-            "name": .string(object.identity.name), "file": .string(object.file), "fields": .list(fields),
+            "name": .string(object.identity.name), "file": .string(object.file),
+            "movedFrom": object.previousFile.map(Value.string) ?? .null, "fields": .list(fields),
             "randomFields": .list(object.randomFields.map(Value.string)), "marks": .list(marks),
         ])
     }

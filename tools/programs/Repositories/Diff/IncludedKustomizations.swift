@@ -7,13 +7,8 @@ enum IncludedKustomizations {
     /// Returns the directories of those that read a changed file, and are in both versions.
     static func affected(by changed: [Path], in current: Repository, _ trees: Trees) -> [Path] {
         let affected = current.graph.affected(by: changed)
-        let tops = current.units.filter { $0.deployment == nil && $0.isRendered }
-        let included = tops.flatMap { $0.kustomizations.dropFirst() }.filter {
-            !$0.isComponent && affected.contains($0.file) && trees.previous($0.file).isFile
-        }
-        return Set(included.map(\.directory)).subtracting(tops.map(\.directory)).sorted {
-            $0.description < $1.description
-        }
+        return current.includedUnits.filter { affected.contains($0.file) && trees.previous($0.file).isFile }
+            .map(\.directory).sorted { $0.description < $1.description }
     }
 
     /// Returns the units that have a change which the report lacks.
@@ -26,7 +21,9 @@ enum IncludedKustomizations {
             } == true
         }
         return alone.units.filter { !$0.objects.allSatisfy(isShown) }.map {
-            UnitChange(title: "\($0.title) (without the kustomizations that include it)", objects: $0.objects)
+            UnitChange(
+                title: "\($0.title) (without the kustomizations that include it)", objects: $0.objects,
+                privacies: $0.privacies)
         }
     }
 

@@ -15,7 +15,8 @@ extension ObjectChange {
             case .changed: "~"
             case .removed: "-"
             }
-        return ["\(sign) \(identity.title) (\(file))"] + marks.map { "!   \($0.message)" }
+        let origin: String = previousFile.map { ", moved from \($0)" } ?? ""
+        return ["\(sign) \(identity.title) (\(file)\(origin))"] + marks.map { "!   \($0.message)" }
     }
 
     var lines: [String] {

@@ -18,6 +18,8 @@ struct ObjectChange: Hashable {
     let identity: ObjectIdentity
     /// The source file or template.
     let file: String
+    /// Set if the object has moved between plain files, which may be applied to different clusters.
+    var previousFile: String?
     var fields: [FieldChange] = []
     /// The paths of the fields that differ each time the chart is rendered.
     var randomFields: [String] = []
@@ -38,16 +40,10 @@ struct ObjectChange: Hashable {
     }
 
     /// Adds the marks of an added or a changed object.
-    mutating func mark(_ manifest: Manifest, errors: [Finding], hasSecretValues: Bool) {
+    mutating func mark(_ manifest: Manifest, errors: [Finding]) {
         let subject: String = kind == .added ? "the object" : "the update"
         marks += errors.map { error in
-            // A message can quote a value.
-            let isShown: Bool =
-                !hasSecretValues && identity.kind.lowercased() != "secret" && !fields.contains(where: \.isHidden)
-            let field = String(error.field.prefix { !"[:= ".contains($0) })
-            let reason: String =
-                isShown
-                ? error.message : [field, error.rule.summary].filter { !$0.isEmpty }.joined(separator: ": ")
+            let reason: String = (fields.contains(where: \.isHidden) ? error.withoutValues : error).message
             return Mark(kind: .rejected, message: "the server would reject \(subject): \(reason)")
         }
         guard kind == .changed, errors.isEmpty, Self.workloads.contains(identity.qualifiedKind),
@@ -62,9 +58,11 @@ struct ObjectChange: Hashable {
 /// The changes of one unit.
 struct UnitChange {
     let title: String
-    /// The titles of the units that had its objects, if it has moved.
+    /// The titles of the units that had its objects, if they were others.
     var previousTitles: [String] = []
     var objects: [ObjectChange] = []
+    /// Why fields lack their values.
+    var privacies: Set<Privacy> = []
 }
 
 /// A unit or a part of one that could not be rendered or read.
@@ -72,12 +70,13 @@ struct Omission: Hashable {
     enum Version: String { case previous, current }
 
     let version: Version
-    var unit: String
+    let unit: String
     let file: String
     let line: Int
-    var reason: String
+    let reason: String
     /// False if the rest of the unit is compared.
     let isWhole: Bool
     /// Whether the cause is outside the repository, such as a chart that is not downloaded.
     var isRemote = false
+    var lacksRenderer = false
 }

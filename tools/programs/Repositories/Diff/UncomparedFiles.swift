@@ -1,10 +1,12 @@
 import Manifests
 import Wire
 
-/// Names the changed files whose effect a comparison may lack.
+/// Names the changed files whose effect a comparison may lack: each one that no compared unit has read.
 struct UncomparedFiles {
     let current: Repository
     let previous: PreviousVersions
+    /// The units that are compared.
+    let coverage: (old: [Unit], new: [Unit])
     let options: RepositoryCheck.Options
 
     /// - Parameter named: The paths on the command line.
@@ -12,8 +14,10 @@ struct UncomparedFiles {
         let trees: Trees = previous.trees
         let files: Set<Path> = Set(
             changed.flatMap { newFiles(at: $0) + trees.previous($0).allFiles.map { trees.current($0) } })
-        let new = ChangedFiles(in: current)
-        let old = ChangedFiles(in: previous.repository)
+        let new = ChangedFiles(in: current, for: current.units.filter(\.isSelected))
+        let old = ChangedFiles(in: previous.repository, for: previous.repository.units.filter(\.isSelected))
+        let comparedNew = ChangedFiles(in: current, for: coverage.new)
+        let comparedOld = ChangedFiles(in: previous.repository, for: coverage.old)
         let reported = Set(report.omissions.map(\.file))
         var readers: [Path: [Unit]] = [:]
         var changeCounts: [Unit.ID: Int] = [:]
@@ -28,12 +32,12 @@ struct UncomparedFiles {
             guard isInside, !options.settings.excludes(file),
                 !reported.contains(current.names[file])
             else { return nil }
-            let uses: [ChangedFiles.Use] = [(new, file), (old, trees.previous(file))].filter { $0.1.exists }.map {
-                $0.0.use(of: $0.1.resolved)
+            func uses(_ new: ChangedFiles, _ old: ChangedFiles) -> [ChangedFiles.Use] {
+                [(new, file), (old, trees.previous(file))].filter { $0.1.exists }.map { $0.0.use(of: $0.1.resolved) }
             }
             let found: String? =
-                uses.contains(.reachesObject)
-                ? doubt(about: file, in: readers[file] ?? [], changeCounts) : self.reason(uses.first, file)
+                uses(comparedNew, comparedOld).contains(.reachesObject)
+                ? doubt(about: file, in: readers[file] ?? [], changeCounts) : self.reason(uses(new, old), file)
             guard let reason = found else { return nil }
             return Omission(
                 version: file.exists ? .current : .previous, unit: current.names[file.parent],
@@ -42,7 +46,9 @@ struct UncomparedFiles {
         }
     }
 
-    private func reason(_ use: ChangedFiles.Use?, _ file: Path) -> String? {
+    private func reason(_ uses: [ChangedFiles.Use], _ file: Path) -> String? {
+        if uses.contains(.reachesObject) { return "its unit cannot be compared with the other version" }
+        let use: ChangedFiles.Use? = uses.first
         if use == .inFailedUnit { return "its unit is not rendered" }
         if case .withoutObject(let reason, let remedy)? = use { return reason + (remedy.map { " (\($0))" } ?? "") }
         guard ChangedFiles.mayBeInput(file) else { return nil }
@@ -92,12 +98,11 @@ struct UncomparedFiles {
         return old.documents.map(\.value) == new.documents.map(\.value)
     }
 
-    /// What git ignores is no part of a change, unless the earlier version has it.
+    /// What git ignores is no part of a change, unless git tracks it or the earlier version has it.
     private func newFiles(at path: Path) -> [Path] {
         let isDirectory: Bool = path.isDirectory && !path.isLink
-        if Exclusion.gitIgnores(path, options.permissions) || path.name == ".git" || path == previous.trees.previous {
-            return []
-        }
+        let isIgnored: Bool = !options.tracked.contains(path) && Exclusion.gitIgnores(path, options.permissions)
+        if isIgnored || path.name == ".git" || path == previous.trees.previous { return [] }
         return isDirectory ? path.entries.flatMap(newFiles) : [path]
     }
 }

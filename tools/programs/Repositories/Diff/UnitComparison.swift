@@ -17,7 +17,8 @@ struct UnitComparison {
         private(set) var replaced: Set<Unit.ID> = []
         /// Also has those outside the named paths.
         private(set) var byID: [Unit.ID: Unit] = [:]
-        let deployedFiles: DeployedFiles
+        /// By their names.
+        private let deployedFiles: Set<String>
         private let graph: IncludeGraph
         /// The files that a kustomization or a chart reads, and the directories of included kustomizations.
         private var included: Set<String> = []
@@ -29,7 +30,7 @@ struct UnitComparison {
             self.names = names
             units = repository.units
             graph = repository.graph
-            deployedFiles = repository.deployedFiles
+            deployedFiles = Set(repository.units.flatMap(\.deployedFiles).map { names[$0] })
             replaced = Set(repository.replaced.map(id))
             for unit in units + repository.outsideUnits {
                 byID[id(unit.id)] = unit
@@ -61,6 +62,11 @@ struct UnitComparison {
                 } == true
         }
 
+        /// Whether an object of a plain directory belongs to a deployment in the other version.
+        func isDeployed(_ manifest: Manifest, of unit: Unit, in other: Side) -> Bool {
+            !unit.needsRendering && !unit.isNamed && other.deployedFiles.contains(name(manifest.origin.file))
+        }
+
         func id(_ own: Unit.ID) -> Unit.ID { names.trees?.current(own) ?? own }
 
         func title(_ unit: Unit) -> String {
@@ -76,9 +82,6 @@ struct UnitComparison {
         func name(_ file: String) -> String { names[Path(resolving: file)] }
     }
 
-    typealias Values = (old: DeployedValues, new: DeployedValues)
-
-    private let values: Values
     private let renderer: Renderer
     private let previous: PreviousVersions
     private let settings: RepositorySettings
@@ -89,9 +92,10 @@ struct UnitComparison {
     private var omissions: [Omission] = []
     /// The earlier units that were rendered once more, by their indices.
     private var earlierRepetitions: [Int: Unit] = [:]
+    /// The units that the report covers, without the objects that it leaves to other units.
+    private(set) var coverage: (old: [Unit], new: [Unit]) = ([], [])
 
-    init(_ current: Repository, _ previous: PreviousVersions, _ values: Values, _ settings: RepositorySettings) {
-        self.values = values
+    init(_ current: Repository, _ previous: PreviousVersions, _ settings: RepositorySettings) {
         renderer = current.renderer
         self.previous = previous
         self.settings = settings
@@ -102,8 +106,12 @@ struct UnitComparison {
     }
 
     mutating func report(_ check: inout RepositoryCheck) async throws -> DiffReport {
-        let earlier: [Int] = old.units.indices.filter { isCompared(old.units[$0], of: old, with: new) }
+        let earlier: [Int] = old.units.indices.filter {
+            isCompared(old.units[$0], of: old, with: new) && !isOrphaned(old.units[$0])
+        }
         let compared: [Int] = new.units.indices.filter { isCompared(new.units[$0], of: new, with: old) }
+        coverage.old = earlier.map { covered(old.units[$0], of: old, with: new) }
+        coverage.new = compared.map { covered(new.units[$0], of: new, with: old) }
         var changes: [Unit.ID: UnitChange] = [:]
         let repeated: [Int] = compared.filter {
             new.units[$0].release != nil && hasEdits(new.units[$0]) && new.units[$0].chart?.mayBeRandom != false
@@ -116,7 +124,7 @@ struct UnitComparison {
             changes[new.units[index].id] = try await change(at: index, repetition: repetitions[index], &check)
             progress.advance(by: 1)
         }
-        for index in earlier where !isOrphaned(old.units[index]) {
+        for index in earlier {
             let unit: Unit = old.units[index]
             changes[old.id(unit.id), default: UnitChange(title: old.title(unit))].objects += removals(at: index)
         }
@@ -154,6 +162,16 @@ struct UnitComparison {
         return false
     }
 
+    private func covered(_ unit: Unit, of side: Side, with other: Side) -> Unit {
+        guard !unit.needsRendering else { return unit }
+        var result: Unit = unit
+        result.entries.removeAll { entry in
+            guard let manifest = entry.manifest else { return false }
+            return side.isDeployed(manifest, of: unit, in: other) || side.isIncluded(manifest, of: unit, onlyIn: other)
+        }
+        return result
+    }
+
     /// Whether an earlier unit belongs to a deployment that is deleted without its objects.
     private func isOrphaned(_ unit: Unit) -> Bool {
         (unit.ancestors + [unit.id]).map(old.id).contains { id in
@@ -169,7 +187,7 @@ struct UnitComparison {
         func omission(_ file: String, _ line: Int, _ reason: String, isWhole: Bool) -> Omission {
             Omission(
                 version: side.version, unit: unit.title(side.names), file: side.name(file), line: line, reason: reason,
-                isWhole: isWhole, isRemote: unit.isRemote && !unit.hasErrors)
+                isWhole: isWhole, isRemote: unit.isRemote && !unit.hasErrors, lacksRenderer: unit.lacksRenderer)
         }
         let remedy = "`martlet validate` has the details"
         var found: [Omission] = []
@@ -177,7 +195,7 @@ struct UnitComparison {
             let isFatal: Bool = !unit.isAsApplied && index == unit.notes.count - 1
             for finding in note.findings where finding.rule != .outsideFile {
                 let isShown: Bool =
-                    [.missingPath, .unsetVariable].contains(finding.rule)
+                    [.missingPath, .missingRenderer, .unsetVariable].contains(finding.rule)
                     || finding.rule == .notRendered && !(isFatal && unit.quotesTool)
                 let text = String(finding.message.trimmingPrefix("not checked: "))
                 let reason: String =
@@ -209,17 +227,24 @@ struct UnitComparison {
         var change = UnitChange(title: new.title(unit))
         let sources: [Unit] = Set(earlier.values.map(\.position.unit)).sorted().map { old.units[$0] }
         change.previousTitles = sources.filter { old.id($0.id) != unit.id }.map { $0.title(old.names) }
-        let edited: [(entry: Int, manifest: Manifest)] = unit.entries.enumerated().compactMap { entry, result in
-            guard let manifest = result.manifest, manifest.bytes != earlier[entry]?.manifest.bytes,
-                !settings.excludes(Path(resolving: manifest.origin.file), object: manifest.identity)
+        func previousFile(of manifest: Manifest, at entry: Int) -> String? {
+            guard !unit.needsRendering, let before = earlier[entry]?.manifest else { return nil }
+            let file: String = old.name(before.origin.file)
+            return file == new.name(manifest.origin.file) ? nil : file
+        }
+        let edited: [(entry: Int, manifest: Manifest, previousFile: String?)] = unit.entries.enumerated().compactMap {
+            entry, result in
+            guard let manifest = result.manifest else { return nil }
+            let moved: String? = previousFile(of: manifest, at: entry)
+            guard manifest.bytes != earlier[entry]?.manifest.bytes || moved != nil,
+                !settings.excludes(Path(resolving: manifest.origin.file), object: manifest.identity),
+                !new.isDeployed(manifest, of: unit, in: old)
             else { return nil }
-            let source: Path = previous.trees.previous(Path(resolving: manifest.origin.file))
-            return !unit.needsRendering && !unit.isNamed && old.deployedFiles.contains(source) ? nil : (entry, manifest)
+            return (entry, manifest, moved)
         }
         guard !edited.isEmpty else { return change }
-        let hasSecretValues: Bool = (sources + [unit]).contains { $0.release?.hasSecretValues == true }
         let verdicts: [Verdict?] = try await check.verdicts(for: unit, at: index)
-        for (entry, manifest) in edited {
+        for (entry, manifest, moved) in edited {
             let file: String = new.name(manifest.origin.file)
             guard let verdict = verdicts[entry], !old.lacksDependency(of: manifest, in: unit.id),
                 earlier[entry] != nil
@@ -228,10 +253,11 @@ struct UnitComparison {
                 continue
             }
             var object = ObjectChange(
-                kind: earlier[entry] == nil ? .added : .changed, identity: identity(of: manifest, in: unit), file: file)
+                kind: earlier[entry] == nil ? .added : .changed, identity: identity(of: manifest, in: unit), file: file,
+                previousFile: moved)
             if let before = earlier[entry] {
                 try await addFields(to: &object, from: before, to: manifest, repetition: repetition, check.validator)
-                guard !object.fields.isEmpty else {
+                guard !object.fields.isEmpty || moved != nil else {
                     omissions += object.randomFields.map {
                         let reason = "\($0) of \(object.identity.title) differs in every rendering"
                         return Omission(
@@ -242,16 +268,13 @@ struct UnitComparison {
             } else {
                 object.fields = check.validator.fields(of: ClusterCheck.withoutSOPS(manifest))
             }
-            object.fields = values.new.hiding(object.fields, of: manifest, in: unit)
-            if let before = earlier[entry] {
-                object.fields = values.old.hiding(
-                    object.fields, of: before.manifest, in: old.units[before.position.unit])
+            let privacy: Privacy? =
+                check.repository.privacy(ofFile: manifest.origin.file, in: unit)
+                ?? earlier[entry].flatMap(previous.privacy(of:))
+            if privacy != nil || manifest.isMalformed || earlier[entry]?.manifest.isMalformed == true {
+                if let privacy, !object.fields.allSatisfy(\.isHidden) { change.privacies.insert(privacy) }
+                object.fields = object.fields.map(\.hidden)
             }
-            // Without the separator between two documents, an object can have the data of a Secret.
-            let isMerged: Bool = [manifest, earlier[entry]?.manifest].contains {
-                $0?.duplicates.contains { $0.path == "kind" } == true
-            }
-            if hasSecretValues || isMerged { object.fields = object.fields.map(\.hidden) }
             let errors: [Finding] = verdict.findings.filter { finding in
                 finding.severity == .error && finding.rule != .missingPath
                     && !settings.excludes(
@@ -264,7 +287,7 @@ struct UnitComparison {
                     Omission(version: .current, unit: change.title, file: file, line: 1, reason: reason, isWhole: false)
                 )
             }
-            object.mark(manifest, errors: errors, hasSecretValues: hasSecretValues)
+            object.mark(manifest, errors: errors)
             change.objects.append(object)
         }
         return change
@@ -315,7 +338,7 @@ struct UnitComparison {
             let isForeign: Bool =
                 !unit.isRendered && manifest.identity.isCustom && OtherTools.lacksObjectFields(manifest)
             guard !isForeign, !new.lacksDependency(of: manifest, in: old.id(unit.id)),
-                unit.needsRendering || unit.isNamed || !new.deployedFiles.contains(Path(resolving: file)),
+                !old.isDeployed(manifest, of: unit, in: new),
                 !mayBeUnread || !new.unreadFiles.contains(file), !old.isIncluded(manifest, of: unit, onlyIn: new),
                 !settings.excludes(Path(resolving: file), object: manifest.identity)
             else { return nil }

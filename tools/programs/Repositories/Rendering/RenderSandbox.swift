@@ -38,7 +38,7 @@ package struct RenderSandbox: Sendable {
 
     /// - Parameter programs: The paths of helm, kustomize and kubectl.
     init(_ permissions: Permissions, programs: [String], environment: [String: String]) {
-        guard permissions.hasSandbox, !permissions.plugins else { return }
+        guard !permissions.plugins else { return }
         let certificates: [String] = ["SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"].compactMap { environment[$0] }
         let system: [String] = Self.systemPaths + (permissions.network ? Self.networkPaths + certificates : [])
         grants = (Self.programPaths + programs).filter(Files.exists).map { (Grant.run, $0) }

@@ -25,11 +25,10 @@ extension Renderer {
             unit.missingDefaults = chart.dependencies.filter { missing.contains($0.text("name")) }.map {
                 $0["alias"]?.asString ?? $0.text("name")
             }
-            let remedy: String = permissions.renderersMayWrite ? ", or pass --allow-network" : ""
             unit.notes.append(
                 .notRendered(
                     file: names[chart.file], "dependencies that are not downloaded: \(missing.joined(separator: ", "))",
-                    remedy: "run `helm dependency build`" + remedy))
+                    remedy: "run `helm dependency build`, or pass --allow-network"))
         }
         let output: [UInt8]
         do {
@@ -51,7 +50,7 @@ extension Renderer {
     }
 
     func helm() throws -> String {
-        guard let helm = find("helm") else { throw Withheld(reason: "helm is not on the PATH", remedy: "install Helm") }
+        guard let helm = find("helm") else { throw Unusable(reason: "helm is not on the PATH", remedy: "install Helm") }
         return helm
     }
 
@@ -160,7 +159,7 @@ extension Renderer {
             [try helm(), "template", place.description] + flags(for: release) + valueFlags(for: release, on: &stage)
         try stage.write()
         do { return try await run(words, on: stage) } catch let message as ToolMessage {
-            guard !permissions.renderersMayDownload, message.cause == .download else { throw message }
+            guard !permissions.network, message.cause == .download else { throw message }
             // The values schema of a subchart refers to a URL.
             return try await run(words + ["--skip-schema-validation"], on: stage)
         }
@@ -204,7 +203,7 @@ extension Renderer {
             stage.add(content, at: place.appending(Chart.fileName))
             var omitted: [String] = ["charts", Chart.requirementsName, ".git"] + Chart.lockNames
             if place == topPlace, !withDefaults { omitted.append(chart.valuesFile.name) }
-            if !permissions.renderersMayDownload, permissions.permitsReading(chart.schemaFile),
+            if !permissions.network, permissions.permitsReading(chart.schemaFile),
                 try chart.schemaRefersToURL()
             {
                 omitted.append(chart.schemaFile.name)
@@ -235,7 +234,7 @@ extension Renderer {
         guard !dependency.text("repository").isEmpty else { return false }
         guard let version = chart.version(of: dependency) else {
             // Only a download needs the lock, and `helm dependency build` rejects it too.
-            guard permissions.renderersMayDownload else { return false }
+            guard permissions.network else { return false }
             let message = "the lock file has no matching version of \(name)"
             let remedy = "run `helm dependency update`"
             throw Broken(findings: [.error(.buildFailed, file: file, line: chart.line(of: name), message, remedy)])

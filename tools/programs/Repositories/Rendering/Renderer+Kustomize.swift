@@ -114,7 +114,7 @@ extension Renderer {
     /// Returns the command that builds a kustomization.
     func kustomize() throws -> [String] {
         guard let words = find("kustomize").map({ [$0, "build"] }) ?? find("kubectl").map({ [$0, "kustomize"] }) else {
-            throw Withheld(reason: "neither kustomize nor kubectl is on the PATH", remedy: "install one of them")
+            throw Unusable(reason: "neither kustomize nor kubectl is on the PATH", remedy: "install one of them")
         }
         return words
     }
@@ -135,7 +135,7 @@ extension Renderer {
         try stage.write()
         // The links lead out of the stage. The sandbox limits what is read.
         words += [stage.mirror(of: all[0].directory).description, "--load-restrictor=LoadRestrictionsNone"]
-        if permissions.renderersMayWrite { words.append("--enable-helm") }
+        words.append("--enable-helm")
         if permissions.plugins { words.append("--enable-alpha-plugins") }
         if permissions.plugins, words[1] == "build" { words.append("--enable-exec") }
         return try await run(words, on: stage)

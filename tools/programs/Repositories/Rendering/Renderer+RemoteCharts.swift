@@ -7,7 +7,7 @@ extension Renderer {
         let file: String = names[unit.file]
         try requireReadable(release.files)
         guard let archive = try await archive(of: chart, namedIn: file, on: stage) else {
-            throw Withheld(reason: "the chart \(chart.title) is not downloaded", remedy: permissions.downloadRemedy)
+            throw Withheld(reason: "the chart \(chart.title) is not downloaded", remedy: Permissions.downloadRemedy)
         }
         var stage: Stage = stage
         let place: Path = stage.root.appending("chart.tgz")
@@ -31,7 +31,7 @@ extension Renderer {
         }
         let download: ChartCache.Download = { try await pull(chart, on: stage) }
         do {
-            return try await cache.archive(of: chart, download: permissions.renderersMayDownload ? download : nil)
+            return try await cache.archive(of: chart, download: permissions.network ? download : nil)
         } catch let message as ToolMessage {
             let reason = "cannot download \(chart.title): \(chart.withoutCredentials(message.summary))"
             guard !message.isAboutMissingChart else {

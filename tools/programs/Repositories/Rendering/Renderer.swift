@@ -20,6 +20,12 @@ struct Renderer: Sendable {
         let findings: [Verdict]
     }
 
+    /// A program cannot run, which says nothing about the unit.
+    struct Unusable: Error {
+        let reason: String
+        let remedy: String
+    }
+
     let names: PathNames
     let permissions: Permissions
     let validation: Validator.Settings
@@ -28,7 +34,7 @@ struct Renderer: Sendable {
     let cache: ChartCache
     /// The YAML and JSON files of the repository, other than templates.
     let dataFiles: [Path]
-    private let environment: [String: String]
+    private let options: RepositoryCheck.Options
     private let sandbox: RenderSandbox
 
     /// The port is invalid, so a download fails before it resolves a name or opens a socket.
@@ -42,7 +48,7 @@ struct Renderer: Sendable {
         charts = layout.charts
         cache = options.chartCache
         dataFiles = layout.dataFiles
-        environment = options.environment
+        self.options = options
         let programs: [String] = ["helm", "kustomize", "kubectl"].compactMap { Self.find($0, in: options.environment) }
         sandbox = RenderSandbox(options.permissions, programs: programs, environment: options.environment)
     }
@@ -72,6 +78,7 @@ struct Renderer: Sendable {
     /// Returns the unit with its objects, or with a note that says why it has none.
     private func rendered(_ unit: Unit) async throws(RepositoryError) -> Unit {
         var unit: Unit = unit
+        unit.privacy = Privacy.of(unit, charts, options)
         do {
             let root = Path(resolving: try Files.makeTemporaryDirectory(prefix: "martlet-render-"))
             await render(&unit, on: Stage(root: root))
@@ -105,6 +112,9 @@ struct Renderer: Sendable {
                 }
                 return finding
             }
+        } catch let unusable as Unusable {
+            let message = "not checked: \(unusable.reason)"
+            unit.notes.append(.error(.missingRenderer, file: names[unit.file], line: 1, message, unusable.remedy))
         } catch {
             let failure: Withheld = error as? Withheld ?? Withheld(reason: "\(error)")
             var note = Verdict.notRendered(file: names[unit.file], failure.reason, remedy: failure.remedy)
@@ -119,18 +129,17 @@ struct Renderer: Sendable {
     func withheld(_ message: ToolMessage) -> Withheld? {
         let remedy: String
         switch message.cause {
-        case .program: remedy = "put Helm, and kustomize 5 or kubectl 1.27 or newer, on the PATH, without a launcher"
         case .outside: remedy = "a link or a path leads out of the repository: \(Permissions.outsideRemedy)"
-        case .download where permissions.renderersMayDownload:
+        case .download where permissions.network:
             remedy = "if it needs your credentials, download it first, or pass --allow-plugins"
-        case .download: remedy = permissions.downloadRemedy
+        case .download: remedy = Permissions.downloadRemedy
         case .version: remedy = "name the cluster's version with --kubernetes-version"
-        case .broken, .requiredValue, .unsetValue, .missingPart: return nil
+        case .program, .broken, .requiredValue, .unsetValue, .missingPart: return nil
         }
         return Withheld(message, remedy: remedy)
     }
 
-    func find(_ program: String) -> String? { Self.find(program, in: environment) }
+    func find(_ program: String) -> String? { Self.find(program, in: options.environment) }
 
     /// Returns the path of a program on the PATH. Relative entries could name files of the repository.
     private static func find(_ program: String, in environment: [String: String]) -> String? {
@@ -140,9 +149,12 @@ struct Renderer: Sendable {
 
     /// Returns a program's output.
     ///
-    /// - Throws: ``ToolMessage``, which has the repository's paths.
+    /// - Throws: ``ToolMessage``, which has the repository's paths, or ``Unusable``.
     func run(_ words: [String], on stage: Stage) async throws -> [UInt8] {
         let program: String = Path.root.appending(words[0]).name
+        guard permissions.hasSandbox || permissions.plugins else {
+            throw Unusable(reason: "\(program) cannot be confined", remedy: RenderSandbox.remedy)
+        }
         let log: Path = stage.root.appending("errors")
         let errors: Int32 = unsafe open(log.description, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard errors >= 0 else { throw FileError("write", log.description) }
@@ -164,11 +176,15 @@ struct Renderer: Sendable {
         }
         let isKilled: Bool = result.status > 128
         let ending: [String] = isKilled || lines.isEmpty ? ["Error: exited with status \(result.status)"] : []
-        throw ToolMessage(program: program, lines: lines + ending)
+        let message = ToolMessage(program: program, lines: lines + ending)
+        guard message.cause == .program else { throw message }
+        throw Unusable(
+            reason: message.summary,
+            remedy: "put Helm, and kustomize 5 or kubectl 1.27 or newer, on the PATH, without a launcher")
     }
 
     private func environment(on stage: Stage) -> [String: String] {
-        var variables: [String: String] = environment
+        var variables: [String: String] = options.environment
         if !permissions.plugins {
             // The user's settings, caches, credentials and plugins are outside the sandbox.
             variables = variables.filter { name, _ in
@@ -181,8 +197,8 @@ struct Renderer: Sendable {
         variables["KUBECONFIG"] = "/dev/null"
         // Go collects its garbage before the limit ends it.
         variables["GOMEMLIMIT"] = "\(RenderSandbox.memoryBytesMax / 2)"
-        guard !permissions.renderersMayDownload else { return variables }
-        // For programs that run without the sandbox.
+        guard !permissions.network else { return variables }
+        // `--allow-plugins` turns the sandbox off.
         for name in ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"] { variables[name] = Self.unusableProxy }
         for name in ["NO_PROXY", "no_proxy"] { variables[name] = nil }
         variables["GIT_ALLOW_PROTOCOL"] = "none"

@@ -1,3 +1,5 @@
+import OfflineValidation
+
 /// What helm or kustomize has printed when it failed, and what that says about the cause.
 struct ToolMessage: Error {
     enum Cause: Equatable {
@@ -44,6 +46,7 @@ struct ToolMessage: Error {
 
     /// The cause is at the end. Without the bases that lead to it, it is the same for each overlay.
     var summary: String {
+        let text: String = Finding.withoutQuotation(self.text)
         let parts: [Substring] = text.split(separator: "recursed accumulation of path ")
         let end: String = parts.count > 1 ? "in " + parts[parts.count - 1] : text
         return "\(program): " + (end.count > Self.shownLengthMax ? "..." + end.suffix(Self.shownLengthMax) : end)

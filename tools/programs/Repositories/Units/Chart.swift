@@ -15,6 +15,8 @@ struct Chart: Sendable {
     /// Lists the dependencies of a chart for Helm 2.
     static let requirementsName = "requirements.yaml"
     static let lockNames: [String] = ["Chart.lock", "requirements.lock"]
+    private static let standardParts: [String] =
+        ["templates", "crds", "charts", "values.yaml", "values.schema.json", fileName, requirementsName] + lockNames
 
     /// Returns nil if the directory has no chart that may be read.
     init?(in directory: Path, _ permissions: Permissions) {
@@ -66,11 +68,23 @@ struct Chart: Sendable {
     static func leavesUnread(_ file: Path) -> Bool {
         guard let directory = file.parent.lineage.first(where: { $0.appending(fileName).isFile }) else { return false }
         let top: String = file.components[directory.components.count]
-        let parts: [String] = [
-            "templates", "crds", "charts", "values.yaml", "values.schema.json", fileName, requirementsName,
-        ]
-        return !(parts + lockNames + Kustomization.fileNames).contains(top)
+        return !(standardParts + Kustomization.fileNames).contains(top)
             && !directory.appending("templates").allFiles.contains { $0.mentions(".Files") && $0.mentions("\"\(top)") }
+    }
+
+    /// Whether Helm reads a file in the chart's directory, even if no template asks for it.
+    func hasStandardPart(_ file: Path) -> Bool {
+        Self.standardParts.map(directory.appending).contains { $0.contains(file) }
+    }
+
+    /// The templates of a dependency can read the files of the chart too.
+    var mayReadAnyFile: Bool {
+        !dependencies.isEmpty || directory.appending("templates").allFiles.contains { $0.mentions(".Files") }
+    }
+
+    /// Whether `helm dependency build` writes such a file.
+    static func isDownload(_ file: Path) -> Bool {
+        lockNames.contains(file.name) || file.name.hasSuffix(".tgz") && file.parent.name == "charts"
     }
 
     /// Whether two renderings may differ. A wrong "no" only shows a random value as a change.

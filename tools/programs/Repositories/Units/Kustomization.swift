@@ -39,6 +39,8 @@ struct Kustomization: Sendable {
     private(set) var isGenerated = false
     /// Whether Flux or Argo CD has added to it.
     private(set) var isEdited = false
+    /// Whether a plugin runs, which can read and decrypt anything.
+    private(set) var runsPlugin = false
     private let permissions: Permissions
 
     private struct Needs {
@@ -178,6 +180,7 @@ struct Kustomization: Sendable {
             omissions.append(Omission(line: line, part: plugin, remedy: "--allow-plugins runs it"))
             return nil
         }
+        if needs.plugin != nil { runsPlugin = true }
         let isBase: Bool = (isResource || Self.pluginFields.contains(field)) && paths.first?.isDirectory == true
         if isBase { children.append(paths[0].resolved) } else { inputs += paths }
         references += zip(texts, paths).map { text, path in
@@ -187,13 +190,9 @@ struct Kustomization: Sendable {
             )
         }
         if let remote = needs.download ?? needs.paths.first(where: { $0.contains("://") }),
-            !permissions.renderersMayDownload
+            !permissions.network
         {
-            omissions.append(Omission(line: line, part: remote, remedy: permissions.downloadRemedy))
-            return nil
-        }
-        if field.hasPrefix("helmChart"), !permissions.renderersMayWrite {
-            omissions.append(Omission(line: line, part: "a Helm chart", remedy: RenderSandbox.remedy))
+            omissions.append(Omission(line: line, part: remote, remedy: Permissions.downloadRemedy))
             return nil
         }
         // kustomize rejects an absolute base, so that stays as it is.

@@ -22,6 +22,18 @@ struct LocalCharts: Sendable {
         }
     }
 
+    /// Returns a chart, followed by the charts of the repository that it depends on, directly or not.
+    func closure(of top: Chart) -> [Chart] {
+        var found: [Chart] = []
+        var pending: [Chart] = [top]
+        while let chart = pending.popLast() {
+            guard !found.contains(where: { $0.directory == chart.directory }) else { continue }
+            found.append(chart)
+            pending += chart.dependencies.compactMap { source(of: $0, in: chart) }
+        }
+        return found
+    }
+
     /// Whether `charts` has the directory or the archive of a dependency.
     func isVendored(_ dependency: ValueMap, in chart: Chart) -> Bool {
         archives(of: dependency, in: chart).contains(where: \.isCurrent)

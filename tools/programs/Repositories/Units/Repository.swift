@@ -12,7 +12,6 @@ struct Repository {
     let renderer: Renderer
     let excludedCount: Int
     private(set) var otherToolsCount = 0
-    private(set) var encryptedCount = 0
     private(set) var reader = ObjectFiles()
     private(set) var graph: IncludeGraph
     /// By the root of each repository.
@@ -22,8 +21,6 @@ struct Repository {
     private(set) var notes: [Verdict] = []
     /// The units of the layout whose files are deployed.
     private(set) var replaced: Set<Unit.ID> = []
-    private(set) var deployedFiles = DeployedFiles([])
-    private(set) var written = WrittenObjects([])
     private let options: RepositoryCheck.Options
     private let layout: Layout
     /// Of the whole repository, also if only a part is named.
@@ -39,6 +36,12 @@ struct Repository {
         var search: DeploymentSearch = try await search()
         while try await search.select(where: \.mayBeRedefined) {}
         try adopt(search)
+        let included: [Unit] = includedUnits.filter { unit in
+            selection.has(unit)
+                && names.directories.contains { $0.contains(unit.directory) }
+        }
+        // What does not build alone is not applied alone.
+        units += try await renderer.rendered(included).filter(\.isRendered)
     }
 
     /// Has the units of the layout, until it adopts the result of its search.
@@ -79,18 +82,35 @@ struct Repository {
         units = search.units.filter { !$0.isOutside }
         outsideUnits = search.units.filter(\.isOutside)
         replaced = search.replaced
-        written = search.written
-        deployedFiles = DeployedFiles(units)
+        let deployedFiles = DeployedFiles(units)
         restrictLoading(in: wholeLayout)
         try readUnits { !$0.isAsApplied }
         let remoteValues = Set(units.filter(\.isRemote).flatMap { $0.release?.values ?? [] })
         for index in units.indices where !units[index].needsRendering && !units[index].isNamed {
-            units[index].entries.removeAll { [deployedFiles] in deployedFiles.contains(Path(resolving: $0.file)) }
+            units[index].entries.removeAll { deployedFiles.contains(Path(resolving: $0.file)) }
             // Their syntax is not only a warning.
             units[index].notes.removeAll { remoteValues.contains(Path(resolving: $0.origin.file)) }
         }
         followDeployments(search.written)
         notes += ValuesFiles.notes(in: layout, units: units, deployed: remoteValues, selection, names, options)
+    }
+
+    /// A unit for each kustomization that others include, and that no known deployment uses.
+    var includedUnits: [Unit] {
+        let tops: [Unit] = units.filter { $0.deployment == nil && $0.isRendered }
+        var seen = Set(tops.map(\.file) + units.flatMap(\.deployedFiles))
+        return tops.flatMap { $0.kustomizations.dropFirst() }.filter { one in
+            !one.isComponent && !options.settings.excludes(one.file) && seen.insert(one.file).inserted
+        }.map { one in
+            let all: [Kustomization] = one.closure { layout.kustomizations[$0] }
+            return Unit(
+                source: .kustomization(all), directory: one.directory, variant: "kustomization", isIncluded: true)
+        }
+    }
+
+    /// Returns why the values of a file of a unit are not printed, if they are not.
+    func privacy(ofFile file: String, in unit: Unit) -> Privacy? {
+        unit.needsRendering ? unit.privacy : Privacy(ofFile: Path(resolving: file), options)
     }
 
     /// The number of templates that no rendered release of their chart has output for.
@@ -110,7 +130,8 @@ struct Repository {
 
     /// Nil for objects that are not applied as they are.
     func deployments(of unit: Unit) -> Deployments? {
-        graph.isApplied(unit) ? options.permissions.root(of: unit.directory).flatMap { deployments[$0] } : nil
+        graph.isApplied(unit) && !unit.isIncluded
+            ? options.permissions.root(of: unit.directory).flatMap { deployments[$0] } : nil
     }
 
     /// A file is read once, and not at all if a unit has rendered it.
@@ -175,7 +196,11 @@ struct Repository {
     private mutating func read(_ file: InputFile, into index: Int) throws {
         let isStream: Bool = file.path == "-" || !Files.isFile(file.path)
         let skipsOthers: Bool = !units[index].isNamed || options.ignoresNonManifests
-        guard units[index].isNamed || !Path(resolving: file.path).isEncrypted else { return encryptedCount += 1 }
+        guard units[index].isNamed || !Path(resolving: file.path).isEncrypted else {
+            guard !units[index].needsRendering else { return }
+            return units[index].notes.append(
+                .notRendered(file: file.name, "the file is encrypted", remedy: "run `git-crypt unlock`"))
+        }
         var input: InputFile = file
         if file.path == "-" { input.name = "<stdin>" }
         if units[index].isNamed, skipsOthers, !isStream { input.isNamed = false }

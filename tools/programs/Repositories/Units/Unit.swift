@@ -52,7 +52,11 @@ struct Unit: Sendable {
     var isSelected = true
     /// Whether the unit is neither in the named paths nor deployed from them, and is only searched for deployments.
     var isOutside = false
+    /// Whether the unit is a kustomization that others include, which may never be applied alone.
+    var isIncluded = false
     var isRendered = false
+    /// Why the values of a chart, a kustomization or a deployment are not printed.
+    var privacy: Privacy?
     /// Whether the last note quotes Helm or kustomize, which can quote any value.
     var quotesTool = false
     /// Whether the chart is not rendered because it asks for values.
@@ -65,6 +69,8 @@ struct Unit: Sendable {
 
     /// A deployment stays the same unit if its source changes.
     var id: ID { ID(directory: deployment?.root ?? directory, variant: variant) }
+    /// The directory of the unit of the layout that is this one, or leads to it.
+    var start: Path { ancestors.first?.directory ?? directory }
     /// The same for all sources of an Application, whose variants end with their numbers.
     var deploymentID: ID? {
         deployment.map { ID(directory: $0.root, variant: String(variant.dropLast { $0.isNumber })) }
@@ -81,6 +87,7 @@ struct Unit: Sendable {
     /// Whether the unit is checked only while no deployment of its files is known.
     var isFallback: Bool { deployment == nil && !isNamed && release?.isFallback != false }
     var hasErrors: Bool { notes.contains { $0.findings.contains { $0.severity == .error } } }
+    var lacksRenderer: Bool { notes.last?.findings.first?.rule == .missingRenderer }
     /// Of objects that name none.
     var namespace: String? { release?.namespace ?? deployment?.namespace }
 

@@ -16,7 +16,6 @@ struct Decode: ParsableCommand {
         try reporting {
             var writer = try output.writer()
             var files = ObjectFiles(for: .conversion)
-            files.extensions.insert("bin")
             var skipped: [CommandError] = []
             for file in try files.plainFiles(at: input.paths) {
                 try files.read(file) { entry in

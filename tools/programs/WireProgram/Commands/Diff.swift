@@ -18,10 +18,13 @@ struct Diff: AsyncParsableCommand {
             Charts and kustomizations are rendered as by martlet validate. The command lists the added, changed and \
             removed objects of each, and their changed fields after the API server's defaults. It marks workloads \
             whose pods will restart, what the server would reject, and removed claims, namespaces and \
-            CustomResourceDefinitions. It hides a Secret's own values.
+            CustomResourceDefinitions. A moved directory is shown as removed at one path and added at the other.
 
-            It renders only the common fields of Flux and Argo CD objects, and can show a password that is copied out \
-            of a Secret.
+            Values are printed only if git tracks all inputs of their chart, kustomization or file in plain text. \
+            Otherwise only the paths of the fields are, unless you pass --show-values. The data of Secrets is \
+            always hidden.
+
+            Only the common fields of Flux and Argo CD objects are rendered.
 
             A line that begins with ? names each changed file and each deployment that is not compared. The exit \
             status is 0 without changes, 1 with changes or such lines, and greater after an error, such as a chart \
@@ -43,7 +46,7 @@ struct Diff: AsyncParsableCommand {
         try await reporting(as: "martlet diff") {
             let report: DiffReport = try await compare()
             try OutputFile.write(Array(report.rendered(as: format).utf8), to: "-")
-            LogOutput.writeLine(report.summary)
+            for line in report.hints + [report.summary] { LogOutput.writeLine(line) }
             guard !report.hasFailed else {
                 throw CommandError(
                     .data, "the comparison is incomplete: run `martlet validate`, and resolve what it reports")
@@ -54,7 +57,7 @@ struct Diff: AsyncParsableCommand {
     }
 
     private func compare() async throws -> DiffReport {
-        let earlier: RepositoryDiff.Previous =
+        let earlier: EarlierVersion.Source =
             switch (base, previous) {
             case (let revision?, nil): .revision(revision)
             case (nil, let directory?): .directory(directory)

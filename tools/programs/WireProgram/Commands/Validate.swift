@@ -23,13 +23,16 @@ struct Validate: AsyncParsableCommand {
                 martlet validate new/ --previous old/
                 helmfile template | martlet validate -f -
 
-            Each chart, each kustomization that no other one includes, and each directory of plain manifests is \
+            Each chart, each kustomization that builds alone, and each directory of plain manifests is \
             checked as its own cluster, with the decoding, defaults, validation, admission and warnings of Kubernetes. \
             Rendering uses the helm, and the kustomize or kubectl, on the PATH, in a sandbox. SOPS values and \
             ${VARIABLES} are unknown values. Webhooks are not called.
 
-            The deployments of Argo CD and Flux are rendered with their values and patches. A warning \
-            names each part that is left out.
+            The deployments of Argo CD and Flux are rendered with their values and patches.
+
+            What cannot be checked is an error, such as a kind without a schema or a chart that lacks a dependency. \
+            The summary says how to get it checked. A message quotes values only if git tracks all inputs of their \
+            chart, kustomization or file in plain text, or if you pass --show-values.
 
             A repository keeps its settings in .martlet.yaml:
 
@@ -62,8 +65,13 @@ struct Validate: AsyncParsableCommand {
     var fieldValidation = FieldValidation.strict
     @Flag(help: "Report warnings as errors.")
     var warningsAsErrors = false
-    @Flag(help: "Report kinds without a schema, and what cannot be rendered, as errors.")
-    var failOnUnchecked = false
+    @Flag(
+        inversion: .prefixedNo,
+        help: """
+            Whether kinds without a schema, and what cannot be rendered, are errors. (default: true, or \
+            failOnUnchecked of the settings)
+            """)
+    var failOnUnchecked: Bool?
     @Flag(help: "Skip documents that are not Kubernetes objects in named files too, as in directories.")
     var ignoreNonManifests = false
     @OptionGroup(title: "Definitions from a cluster, which is contacted only with one of these flags")
@@ -78,14 +86,19 @@ struct Validate: AsyncParsableCommand {
             }
             let results: Results
             do { results = try await check() } catch let error as RepositoryError { throw CommandError(error) }
-            let unchecked: Set<Rule> =
-                failOnUnchecked ? [.missingSchema, .notRendered, .notChecked, .uncheckedFile] : []
+            let unchecked: Set<Rule> = results.settings.failsOnUnchecked ? Rule.unchecked : []
             let report = Report(
                 results.verdicts, errorRules: warningsAsErrors ? Set(Rule.allCases) : unchecked,
                 templatesWithoutOutput: results.templatesWithoutOutput)
             try OutputFile.write(Array(report.rendered(as: json ? .json : format ?? .text).utf8), to: "-")
             if !changed { for line in results.omissions { LogOutput.writeLine(line) } }
             for file in results.unrelatedFiles { LogOutput.writeLine("skipped \(file), which leads to no object") }
+            for line in results.hints + report.unchecked { LogOutput.writeLine(line) }
+            if report.failsOnUnchecked, !warningsAsErrors {
+                LogOutput.writeLine(
+                    "to accept what is not checked, pass --no-fail-on-unchecked, or set failOnUnchecked: false in "
+                        + RepositorySettings.fileName)
+            }
             LogOutput.writeLine(report.summary)
             hasErrors = report.hasErrors
             if !hasErrors, !changed, results.hasCheckedNothing(acceptsEmptyPaths: ignoreNonManifests) {
@@ -110,6 +123,7 @@ struct Validate: AsyncParsableCommand {
         }
         var options: RepositoryCheck.Options = try repository.options(for: paths)
         options.validation.fieldValidation = fieldValidation
+        if let failOnUnchecked { options.settings.failsOnUnchecked = failOnUnchecked }
         options.previous = previous
         options.changed = changed ? given : nil
         options.ignoresNonManifests = ignoreNonManifests

@@ -10,7 +10,7 @@ package struct ObjectFiles {
     /// Whether the search of a directory includes its subdirectories.
     package var isRecursive: Bool = true
     /// Of the files that are read in directories and archives.
-    package var extensions: Set<String> = ["yaml", "yml", "json", "pb", "gz"]
+    package var extensions: Set<String> = ["yaml", "yml", "json", "pb", "bin", "gz"]
     package let purpose: ManifestReader.Purpose
 
     /// Larger than an object, so a file with objects shows that within this many bytes.
