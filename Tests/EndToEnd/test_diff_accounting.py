@@ -148,3 +148,10 @@ def test_a_tracked_file_counts_although_a_pattern_ignores_it(tmp_path):
     git(checkout.root, "add", "--force", "lib/a.jsonnet")
     done = checkout.diff()
     assert done.returncode == 1 and "a.jsonnet" in done.stdout and "b.jsonnet" not in done.stdout
+
+
+def test_two_directories_of_one_repository_are_compared(tmp_path):
+    frozen = "immutable: true"
+    checkout = Checkout(tmp_path, {f"{name}/a.yaml": config_map("a", a=name) + frozen for name in ("old", "new")})
+    for done in (checkout.diff("new", "--previous", "old"), checkout.run("new", "--previous", "old")):
+        assert done.returncode == 1 and "immutable" in done.stdout

@@ -74,7 +74,7 @@ def test_values_are_printed_only_if_git_has_all_inputs(tmp_path, origin, state):
         words = ("--previous", "../old")
     diff, validate = outputs(checkout, *words)
     assert (diff.returncode, validate.returncode) == (1, 1)
-    assert "0 added, 1 changed, 0 removed" in diff.stderr and "not compared" not in diff.stderr, diff.stdout
+    assert "0 added, 1 changed, 0 removed" in diff.stderr and "previous version" not in diff.stdout, diff.stdout
     assert "data.a" in diff.stdout and "metadata.labels" in validate.stdout and "--previous" not in validate.stderr
     for done in (diff, validate):
         assert ("PLANTED" in done.stdout + done.stderr) == (state == "tracked")

@@ -66,7 +66,7 @@ extension Manifest {
 package struct Verdict: Sendable {
     package var origin: Manifest.Origin
     /// Nil if there is no object.
-    package let identity: ObjectIdentity?
+    package var identity: ObjectIdentity?
     /// In the order of their lines.
     package var findings: [Finding] = []
     /// Whether the object lacks a schema, or the part is not rendered.

@@ -57,10 +57,9 @@ package struct RepositoryCheck {
         let given: String = options.previous[0]
         return try await EarlierVersion.using(.directory(given), of: directories, options) { version in
             var options: Options = version.options
-            if version.trees.previous != version.original {
-                let place: String = Path(resolving: given).relative(to: version.original)
-                options.previous = [version.trees.previous.appending(place).description]
-            }
+            let place: Path = version.trees.previous(PathNames(paths).base)
+            options.previous = place.exists ? [place.relative(to: Path(resolving: "."))] : []
+            options.permissions.permitReading(around: directories + [version.trees.previous])
             return try await run(paths, without: [given], options)
         }
     }

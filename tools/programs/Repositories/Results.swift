@@ -122,6 +122,10 @@ package struct Results {
         guard let privacy else { return given }
         var verdict: Verdict = given
         verdict.findings = given.findings.map(\.withoutValues)
+        for finding in given.findings where privacy == .secretValues {
+            if finding.field == "metadata.name" { verdict.identity?.name = "(hidden)" }
+            if finding.field == "metadata.namespace" { verdict.identity?.namespace = "(hidden)" }
+        }
         if verdict.findings != given.findings { privacies.insert(privacy) }
         return verdict
     }

@@ -112,9 +112,7 @@ struct PreviousVersions {
         for needsSameFile in unit.needsRendering ? [false] : [true, false] {
             for case (let index, .success(let manifest)) in unit.entries.enumerated() where found[index] == nil {
                 let key: ObjectKey = key(of: manifest, in: unit)
-                let replaced: [Object]? = unmatched[unit.start]?[key]?.filter {
-                    Self.isReplaced(repository.units[$0.position.unit], by: unit)
-                }
+                let replaced: [Object]? = replacedObjects(key, by: unit)
                 let all: [Object] = own?[key] ?? whole[key] ?? (own == nil ? replaced : nil) ?? named[key] ?? []
                 let name: Substring? = manifest.origin.file.split(separator: "/").last
                 let candidates: [Object] = all.filter {
@@ -131,6 +129,16 @@ struct PreviousVersions {
             }
         }
         return found
+    }
+
+    private func replacedObjects(_ key: ObjectKey, by unit: Unit) -> [Object]? {
+        let found: [Object] =
+            unit.isNamed
+            ? unmatched.values.flatMap { $0[key] ?? [] }.sorted { $0.position.unit < $1.position.unit }
+            : (unmatched[unit.start]?[key] ?? []).filter {
+                Self.isReplaced(repository.units[$0.position.unit], by: unit)
+            }
+        return found.isEmpty ? nil : found
     }
 
     /// Returns the versions that applying the unit updates: those of each object's first copy, of its second, and so on.

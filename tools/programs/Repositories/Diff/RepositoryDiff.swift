@@ -40,7 +40,9 @@ package struct RepositoryDiff {
 
     private func run() async throws -> DiffReport {
         let sources: [SchemaSource] = try await RepositoryCheck.schemaSources(options)
-        let changed: [Path] = trees.changedPaths().filter { $0 != version.original }
+        let changed: [Path] = trees.changedPaths().filter { path in
+            path != version.original && (!version.ignored.contains(path) || trees.previous(path).exists)
+        }
         let (report, current) = try await compare(changed, sources)
         let included = IncludedKustomizations.affected(by: changed, in: current, trees).map { current.names[$0] }
         guard !included.isEmpty else { return report }

@@ -11,7 +11,8 @@ extension Trees {
         }
         let trees = Trees(current: match ?? base, previous: previous)
         // The same directory of another checkout.
-        if let root = trees.current.gitRoot, let other = previous.gitRoot, trees.previous(root) == other {
+        if let root = trees.current.gitRoot, let other = previous.gitRoot, other != root, trees.previous(root) == other
+        {
             self = Trees(current: root, previous: other)
         } else {
             self = trees

@@ -15,6 +15,8 @@ package struct EarlierVersion {
     let trees: Trees
     /// The directory that the previous tree is, or is a copy of.
     let original: Path
+    /// The files and directories that git ignores in the current tree.
+    let ignored: Set<Path>
     /// Know the tracked files of the previous tree.
     let options: RepositoryCheck.Options
 
@@ -56,8 +58,9 @@ package struct EarlierVersion {
         try await Git(root: root, environment: options.environment, index: index).checkOut(revision, to: copy)
         await options.tracked.add(from: Git(root: copy, environment: options.environment, index: index), at: copy)
         let trees = Trees(current: root, previous: copy)
-        try share(await missingInputs(trees, options), trees)
-        return EarlierVersion(trees: trees, original: copy, options: options)
+        let ignored: Set<Path> = await ignoredPaths(trees, options)
+        try share(missingInputs(among: ignored, trees, options), trees)
+        return EarlierVersion(trees: trees, original: copy, ignored: ignored, options: options)
     }
 
     /// The directory is copied only if it lacks inputs.
@@ -70,8 +73,11 @@ package struct EarlierVersion {
         var options: RepositoryCheck.Options = given
         let trees = Trees(of: paths, previous: Path(resolving: name))
         await options.tracked.add(around: [name], environment: options.environment)
-        let missing: [Path] = try await missingInputs(trees, options)
-        guard !missing.isEmpty else { return EarlierVersion(trees: trees, original: trees.previous, options: options) }
+        let ignored: Set<Path> = await ignoredPaths(trees, options)
+        let missing: [Path] = try missingInputs(among: ignored, trees, options)
+        guard !missing.isEmpty else {
+            return EarlierVersion(trees: trees, original: trees.previous, ignored: ignored, options: options)
+        }
         try Files.makeDirectory(copy.description, sync: .skipped)
         for entry in trees.previous.entries where entry != trees.current {
             if entry.name == ".git", entry.isDirectory {
@@ -86,15 +92,20 @@ package struct EarlierVersion {
         }
         let copied = Trees(current: trees.current, previous: copy)
         try share(missing, copied)
-        return EarlierVersion(trees: copied, original: trees.previous, options: options)
+        return EarlierVersion(trees: copied, original: trees.previous, ignored: ignored, options: options)
     }
 
-    /// Returns the files that git ignores, that a unit of either version can read, and that the previous tree lacks.
-    private static func missingInputs(_ trees: Trees, _ options: RepositoryCheck.Options) async throws -> [Path] {
+    private static func ignoredPaths(_ trees: Trees, _ options: RepositoryCheck.Options) async -> Set<Path> {
         guard trees.current.gitRoot == trees.current else { return [] }
-        let ignored: [Path] = await Git(root: trees.current, environment: options.environment)
-            .files("--others", "--ignored", "--exclude-standard", "--directory").map(trees.current.appending)
-            .filter { !$0.contains(trees.previous) }
+        let names: [String] = await Git(root: trees.current, environment: options.environment)
+            .files("--others", "--ignored", "--exclude-standard", "--directory")
+        return Set(names.map(trees.current.appending).filter { !$0.contains(trees.previous) })
+    }
+
+    /// Returns the files that a unit of either version can read, and that the previous tree lacks.
+    private static func missingInputs(among ignored: Set<Path>, _ trees: Trees, _ options: RepositoryCheck.Options)
+        throws -> [Path]
+    {
         guard !ignored.isEmpty else { return [] }
         var permissions = Permissions()
         permissions.permitReading(around: [trees.current, trees.previous])
