@@ -109,6 +109,8 @@ private final class Example {
         for line in given.expected {
             let parts: [String] = line.split(separator: " => ").map(String.init)
             let message = ToolMessage(program: "tool", lines: [parts[0]])
+            #expect((message.cause == .program) == (parts[1] == "unusable program"), "\(parts[0])")
+            guard message.cause != .program else { continue }
             let failure: any Error =
                 if let chart = unit.chart, let release = unit.release {
                     renderer.failure(message, of: chart, release, lacksDependencies: !chart.dependencies.isEmpty)
