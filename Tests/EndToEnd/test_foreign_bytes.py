@@ -210,11 +210,16 @@ def test_a_server_stores_text_that_is_not_utf8(cluster, plane, tmp_path):
         assert plane.curl(f"{DEFAULT}/{resource}/odd", "-X", "DELETE")[0] == 200
 
 
-@pytest.mark.parametrize("command", ["submit", "apply"])
+def test_submit_keeps_text_that_is_not_utf8(plane, tmp_path):
+    (tmp_path / "odd.pb").write_bytes(odd_objects()["events"])
+    run("martlet-wire", "submit", "-f", tmp_path / "odd.pb", "--kubeconfig", plane.kubeconfig)
+    assert kept_count(plane, "events/odd", tmp_path) == 2
+
+
 @pytest.mark.parametrize("path", ["configmaps/odd", "configmaps?fieldSelector=metadata.name=odd"])
-def test_the_tools_write_no_text_that_is_not_utf8(cluster, plane, tmp_path, command, path):
+def test_apply_rejects_text_that_is_not_utf8(cluster, plane, tmp_path, path):
     (tmp_path / "odd.pb").write_bytes(protobuf(cluster, f"{DEFAULT}/{path}"))
-    words = [BIN / "martlet-wire", command, "-f", tmp_path / "odd.pb", "--kubeconfig", plane.kubeconfig]
+    words = [BIN / "martlet-wire", "apply", "-f", tmp_path / "odd.pb", "--kubeconfig", plane.kubeconfig]
     done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert done.returncode != 0 and "not UTF-8" in done.stdout + done.stderr, done.stderr
     assert plane.curl(f"{DEFAULT}/configmaps/odd")[0] == 404
