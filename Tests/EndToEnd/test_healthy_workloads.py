@@ -1,5 +1,6 @@
 """Healthy workloads that look like loops, or that wait for a quota."""
 
+import itertools
 import time
 
 import pytest
@@ -94,6 +95,22 @@ def test_a_failing_job_keeps_no_room_from_a_healthy_one(space):
     # The pauses after its first three failures add up to 70 seconds.
     assert len(space.pods("failing")) <= 3
     space.call("DELETE", "jobs/failing", {"propagationPolicy": "Background"}, BATCH)
+
+
+def test_jobs_pass_a_quota_in_the_order_in_which_they_began_to_wait(space):
+    space.quota({"pods": "1"})
+    space.create("jobs", "first", BATCH, template=template("first", restartPolicy="Never", schedulerName="none"))
+    [pod] = eventually(lambda: space.pods("first"))
+    names = [f"task-{number}" for number in range(20)]
+    for name in names:
+        space.create("jobs", name, BATCH, template=template("task", {"run-duration": "100ms"}, restartPolicy="Never"))
+        eventually(lambda name=name: space.get(f"events?fieldSelector=involvedObject.name%3D{name}")["items"])
+    space.change(f"pods/{pod['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
+    eventually(lambda: [pod["status"]["phase"] for pod in space.pods("task")] == ["Succeeded"] * 20)
+    pods = sorted(space.pods("task"), key=lambda pod: int(pod["metadata"]["resourceVersion"]))
+    order = [names.index(pod["metadata"]["labels"]["job-name"]) for pod in pods]
+    # A Job whose backoff ends just after a pod takes that pod's room.
+    assert sum(earlier < later for earlier, later in itertools.pairwise(order)) >= 14, order
 
 
 def test_a_job_leaves_its_room_free_between_tasks_while_others_wait(space):

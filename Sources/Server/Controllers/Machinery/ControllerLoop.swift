@@ -175,8 +175,12 @@ final class ControllerLoop: Sendable {
         let feeds = setup.feeds
         let wake: @Sendable (ObjectKey, ObjectChange, Duration) -> Void = {
             [workers, quotaBackoffs, batchPeriod = quotaPace.batchPeriod] key, change, least in
-            let isBatched = batchPeriod > least && change.key != key && quotaBackoffs.hasAny(in: key.namespace)
-            let delay = isBatched ? batchPeriod : least
+            var delay: Duration = least
+            if let batchPeriod, change.key != key, quotaBackoffs.hasAny(in: key.namespace),
+                let object = feeds.first?.informer.object(key)
+            {
+                delay = max(least, batchPeriod(object))
+            }
             if setup.echoes?.holds(key, wokenBy: change, after: delay) != true { workers.add(key, after: delay) }
         }
         let rules = Reads.Rules(own: setup.own, ignored: setup.ignored, alike: setup.alike) { key, change, count in
@@ -217,6 +221,7 @@ final class ControllerLoop: Sendable {
         var history: ReconcileHistory = limiter.history(of: key)
         if let pause = history.pause(now: start) { return .requeue(after: pause) }
         let initial = Attempt.Results(start: start, allowance: history.allowance(now: start))
+        let uptime: Duration = time.uptime
         setup.echoes?.begin(key)
         var (result, results) = await reconcile(key, rules, Attempt(key, in: workers, initial), work)
         results.changeDelay = setup.echoes?.end(
@@ -225,9 +230,11 @@ final class ControllerLoop: Sendable {
         let now: Duration = timers.clock.now
         let owner = QuotaBackoffs.Owner(key: key, workers: workers)
         if results.isRejectedByQuota {
-            results.quotaDelay = quotaBackoffs.delay(of: owner, quotaPace, now: time.uptime)
+            results.quotaDelay = quotaBackoffs.delay(of: owner, quotaPace, since: uptime, now: time.uptime)
         } else if case .success = result {
             quotaBackoffs.forget(owner)
+        } else {
+            quotaBackoffs.forget(owner, hasFailed: true)
         }
         let next: NextReconcile = history.next(after: results, result, now: now) {
             limiter.extendSharedPause(by: $0, from: start)
