@@ -431,6 +431,17 @@ def test_following_continues_after_a_restart(server, client):
             ("ADDED", "b"), ("DELETED", "b")]
 
 
+def test_each_change_is_a_position(client):
+    version = client.read(maps(client)).resource_version
+    client.create([config_map(name) for name in "abc"])
+    seen = set()
+    for _ in range(3):
+        change = next(client.follow(maps(client), resource_version=version, timeout=300))
+        seen.add(change.object["metadata"]["name"])
+        version = change.resource_version
+    assert seen == set("abc")
+
+
 def test_following_begins_at_a_version_or_with_a_new_snapshot(server, client):
     version = client.read(maps(client)).resource_version
     client.create([config_map("a"), config_map("b")])

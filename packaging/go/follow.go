@@ -7,6 +7,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -25,7 +26,7 @@ type Event interface{ isEvent() }
 type Change struct {
 	Type   watch.EventType
 	Object runtime.Object
-	// ResourceVersion is where [Client.Follow] can continue. That misses no later change, but may repeat some.
+	// ResourceVersion is where [Client.Follow] continues with the next change.
 	ResourceVersion string
 }
 
@@ -112,21 +113,29 @@ func (f *follower) events(result *bulkv1.FollowResult) ([]Event, error) {
 	if f.request.ResourceVersion == "" {
 		return f.list(result)
 	}
-	var events []Event
-	for index, change := range result.Changes {
+	events := make([]Event, len(result.Changes))
+	position := result.ResourceVersion
+	for index, change := range slices.Backward(result.Changes) {
 		object, err := f.client.decode(change.Object)
 		if err != nil {
 			return nil, err
 		}
-		// The position of a result is the one after its last change.
-		position := f.request.ResourceVersion
-		if index == len(result.Changes)-1 {
-			position = result.ResourceVersion
-		}
-		events = append(events, Change{changeTypes[change.Kind], object, position})
+		events[index] = Change{changeTypes[change.Kind], object, position}
+		position = f.positionBefore(change, position)
 	}
 	f.request.ResourceVersion = result.ResourceVersion
 	return events, nil
+}
+
+// positionBefore returns the position from which a change comes next, given the position after it.
+func (f *follower) positionBefore(change *bulkv1.Change, after string) string {
+	later, laterErr := strconv.ParseInt(after, 10, 64)
+	own, ownErr := strconv.ParseInt(change.Object.ResourceVersion, 10, 64)
+	if laterErr != nil || ownErr != nil {
+		// A server of version 0.5 has a position for each selection, and only after the last change.
+		return f.request.ResourceVersion
+	}
+	return strconv.FormatInt(min(later, own-1), 10)
 }
 
 func (f *follower) list(result *bulkv1.FollowResult) ([]Event, error) {

@@ -45,3 +45,16 @@ func TestFollowingBeginsAtAVersionOrWithANewSnapshot(t *testing.T) {
 	server.restart(syscall.SIGKILL)
 	expect(t, len(f.follow(t, version)().(bulk.Snapshot).Objects), 2)
 }
+
+func TestEachChangeIsAPosition(t *testing.T) {
+	f := setUp()
+	version := must(f.Read(ctx, f.maps)).ResourceVersion
+	must(f.write(create("a"), create("b"), create("c")))
+	seen := map[string]bool{}
+	for range 3 {
+		change := f.follow(t, version)().(bulk.Change)
+		seen[change.Object.(*corev1.ConfigMap).Name] = true
+		version = change.ResourceVersion
+	}
+	expect(t, len(seen), 3)
+}

@@ -8,16 +8,21 @@ import Wire
 extension BulkService {
     /// Sends the selected objects and then their changes, or the changes since the client's last position.
     func follow(_ call: GRPCCall, _ account: CallAccount) async throws(GRPCStatus) {
+        // On the global executor, each message would wait behind the controllers.
+        try await account.onThreads { () async throws(GRPCStatus) in try await followHere(call, account) }
+    }
+
+    private func followHere(_ call: GRPCCall, _ account: CallAccount) async throws(GRPCStatus) {
         let request = try Self.selectionRequest(try await account.onlyMessage(of: call).bytes)
         let resources = try SelectedResource.all(of: request)
-        let position = try FollowPosition(request.resourceVersion, count: resources.count)
+        let position = try FollowPosition<Following.Change>(request.resourceVersion, count: resources.count)
         // Held until the existing objects are sent.
         var reservation: UserPool.Share? = try await account.waitToRead()
         // Keeps one signal while the client is slow. Its changes wait in the watches, whose number is limited.
         let (signals, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         var watches: [Watch] = []
         defer { for watch in watches { watch.session.end() } }
-        for (resource, revision) in zip(resources, position.revisions) {
+        for (resource, revision) in zip(resources, position.starts) {
             let response = await server.respond(to: resource.watching(after: revision, from: account.sender))
             guard case .watch(let session) = try response.outcome() else { throw .unexpected }
             // A watch keeps its seats until it is read, and the next one waits for seats.
@@ -28,11 +33,22 @@ extension BulkService {
         try await call.sendMetadata()
         signal.yield()
         var following = Following(position, ObjectWriter(request.view, request.encoding))
+        var requested: Revision = .none
         for await _ in signals {
             // A token can expire.
             _ = try await authenticate(call)
-            try await forward(watches, &following, to: call, account, isFirst: reservation != nil)
-            reservation = nil
+            var hasSent: Bool = true
+            while hasSent {
+                try await read(watches, &following, to: call, account, isFirst: reservation != nil)
+                reservation = nil
+                hasSent = following.position.merge()
+                // A quiet watch has to confirm that it has no earlier change.
+                if let awaited = following.position.awaited, awaited > requested {
+                    requested = awaited
+                    WatchSession.requestBookmarks(from: watches.map(\.session), at: awaited)
+                }
+                while let message = try following.nextMessage() { try await account.send(message, to: call) }
+            }
         }
         throw GRPCStatus(.unavailable, "the server is stopping: resume from the last resource_version")
     }
@@ -44,19 +60,18 @@ extension BulkService {
         let response: ObjectResponse
     }
 
-    /// Sends everything that the watches have.
+    /// Sends the existing objects that the watches have, and takes the next changes of those that are behind.
     ///
     /// - Parameter isFirst: Whether they have the existing objects, which are read with seats.
-    private func forward(
+    private func read(
         _ watches: [Watch], _ following: inout Following, to call: GRPCCall, _ account: CallAccount, isFirst: Bool
     ) async throws(GRPCStatus) {
         for (index, watch) in watches.enumerated() {
             let seated: ObjectResponse? = isFirst ? watch.response : nil
             seated?.resume()
             defer { seated?.pause() }
-            while true {
+            while following.position.needsChanges(of: index) {
                 guard let items = watch.session.drain() else {
-                    if let message = following.take() { try await account.send(message, to: call, holding: seated) }
                     throw GRPCStatus(
                         .unavailable,
                         "the watch of selection \(watch.selection) has ended: resume from resource_version")
@@ -69,42 +84,50 @@ extension BulkService {
                 }
             }
         }
-        if let message = following.take() { try await account.send(message, to: call) }
     }
 }
 
 /// The changes that are collected for a client, and its position after them.
 struct Following {
-    private var position: FollowPosition
-    private var changes: ObjectWriter
-    /// Whether the client knows that the first objects are complete.
-    private var isListComplete: Bool
-    /// Whether the position has advanced since the last message.
-    private var hasAdvanced = false
+    typealias Change = (object: EncodedObject, kind: ChangeKind, selection: Int)
 
-    init(_ position: FollowPosition, _ changes: ObjectWriter) {
-        (self.position, self.changes) = (position, changes)
-        isListComplete = !position.revisions.contains("")
+    var position: FollowPosition<Change>
+    private var changes: ObjectWriter
+    /// The position in the last message; nil until the client knows that the first objects are complete.
+    private var sent: Revision?
+
+    init(_ position: FollowPosition<Change>, _ changes: ObjectWriter) {
+        self.position = position
+        self.changes = changes
+        sent = position.revision
     }
 
     /// Adds an item of the watch with this index.
     ///
-    /// - Returns: A message to send, if enough is collected.
+    /// - Returns: A message with existing objects, if enough are collected.
     /// - Throws: OUT_OF_RANGE if the client's position is compacted.
     mutating func add(_ item: WatchSession.Item, of selection: Int, at index: Int) throws(GRPCStatus) -> [UInt8]? {
-        let before = position
-        var full: FieldWriter?
         switch item {
-        case .initial(let object): full = try add(object, of: selection, .added)
+        case .initial(let object):
+            if let full = try add(object, of: selection, .added) { return message(full, at: sent) }
+            return changes.isFull ? message(changes.take(), at: sent) : nil
         case .event(let type, let event):
-            full = try add(event.shown(as: type), of: selection, ChangeKind(type))
-            position.revisions[index] = "\(event.revision)"
-        case .bookmark(let revision, _): position.revisions[index] = "\(revision)"
+            position.add((event.shown(as: type), ChangeKind(type), selection), at: event.revision, of: index)
+        case .bookmark(let revision, _): position.advance(index, to: revision)
         case .error(let error): throw GRPCStatus(error)
         }
-        hasAdvanced = hasAdvanced || position != before
-        if let full { return message(full, before) }
-        return changes.isFull ? take() : nil
+        return nil
+    }
+
+    /// Returns the next merged changes, or a new position; nil if there is nothing new.
+    mutating func nextMessage() throws(GRPCStatus) -> [UInt8]? {
+        while !changes.isFull, let (object, kind, selection) = position.nextChange {
+            let before: Revision? = position.revision
+            position.removeNextChange()
+            if let full = try add(object, of: selection, kind) { return message(full, at: before) }
+        }
+        guard !changes.isEmpty || position.revision != sent else { return nil }
+        return message(changes.take(), at: position.revision)
     }
 
     private mutating func add(_ object: EncodedObject, of selection: Int, _ kind: ChangeKind) throws(GRPCStatus)
@@ -119,20 +142,12 @@ struct Following {
         } catch { throw GRPCStatus(error) }
     }
 
-    /// Returns what is collected; nil if there is nothing new.
-    mutating func take() -> [UInt8]? {
-        guard !changes.isEmpty || hasAdvanced else { return nil }
-        hasAdvanced = false
-        return message(changes.take(), position)
-    }
-
-    private mutating func message(_ changes: FieldWriter, _ position: FollowPosition) -> [UInt8] {
+    private mutating func message(_ changes: FieldWriter, at revision: Revision?) -> [UInt8] {
         var writer = changes
-        writer.add(2, position.text)
-        if !isListComplete, !position.revisions.contains("") {
-            isListComplete = true
-            writer.add(3, true)
-        }
+        guard let revision else { return writer.bytes }
+        writer.add(2, revision.description)
+        if sent == nil { writer.add(3, true) }
+        sent = revision
         return writer.bytes
     }
 }

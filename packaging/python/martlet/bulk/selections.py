@@ -30,7 +30,7 @@ class Snapshot:
 
 @dataclass(frozen=True)
 class Change:
-    """A change of an object. Continuing from `resource_version` misses no later change, but may repeat some."""
+    """A change of an object. Continuing from `resource_version` yields the next change."""
 
     type: Literal["ADDED", "MODIFIED", "DELETED"]
     object: dict[str, Any]
@@ -70,12 +70,21 @@ class Follower:
         if not self.resource_version:
             yield from self._list(result)
             return
-        # The position of a result is that after its last change.
-        last = len(result.changes) - 1
-        for index, change in enumerate(result.changes):
-            position = result.resource_version if index == last else self.resource_version
+        for change, position in zip(result.changes, self._positions(result), strict=True):
             yield Change(_TYPES[change.kind], json.loads(change.object.object), position)
         self.resource_version = result.resource_version
+
+    def _positions(self, result: pb.FollowResult) -> list[str]:
+        """The position after a change is the revision before the later ones."""
+        if not result.resource_version.isdecimal():
+            # A server of version 0.5 has a position for each selection, and only after the last change.
+            return ([self.resource_version] * len(result.changes) + [result.resource_version])[1:]
+        position = int(result.resource_version)
+        positions = []
+        for change in reversed(result.changes):
+            positions.append(str(position))
+            position = min(position, int(change.object.resource_version) - 1)
+        return positions[::-1]
 
     def _list(self, result: pb.FollowResult) -> Iterator[Snapshot]:
         for change in result.changes:

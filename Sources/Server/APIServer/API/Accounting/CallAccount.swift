@@ -46,6 +46,13 @@ package struct CallAccount: Sendable {
     /// Whether it is at twice that limit.
     package var isOverdrawn: Bool { server.responseMemory.isOverdrawn(user) }
 
+    /// Runs work on the user's threads. It holds one only while it is not suspended.
+    package func onThreads<Failure: Error>(_ work: @escaping @Sendable () async throws(Failure) -> Void)
+        async throws(Failure)
+    {
+        try await server.longRequests.run(for: caller, work)
+    }
+
     /// Runs work on a message on the user's threads, unless the message is short.
     package func compute<Value: Sendable, Failure: Error>(
         on bytes: Int, _ work: @escaping @Sendable () throws(Failure) -> Value

@@ -12,6 +12,7 @@ final class FanOut: Sendable {
             case offer([ObjectEvent])
             /// All changes up to this revision were sent before.
             case tick(Revision)
+            case bookmark(Revision)
             case end
         }
 
@@ -98,6 +99,7 @@ extension WatchSession {
         switch step {
         case .offer(let events): offer(events)
         case .tick(let offered): tick(offered)
+        case .bookmark(let offered): bookmark(offered)
         case .end: end()
         }
     }

@@ -40,6 +40,8 @@ package final class WatchHub: Sendable {
         /// The sessions with a timer.
         var timed: SessionIndex.Sessions = [:]
         var isTicking = false
+        /// The sessions that get a bookmark when `offered` has reached a revision.
+        var bookmarks: [(revision: Revision, sessions: SessionIndex.Sessions)] = []
         var storeWatch: WatchID?
         /// Why sessions and observers receive no more changes; nil if they do.
         var problem: String?
@@ -115,6 +117,26 @@ package final class WatchHub: Sendable {
     /// Lets ``progress`` pass the revisions that have changed no object.
     func requestProgress() {
         if let watch = state.withLock({ $0.storeWatch }) { store.requestProgress(watch) }
+    }
+
+    func requestBookmarks(for sessions: [WatchSession], at revision: Revision) {
+        let byID: SessionIndex.Sessions = Dictionary(uniqueKeysWithValues: sessions.map { (ObjectIdentifier($0), $0) })
+        let isAhead: Bool = state.withLock { state in
+            state.bookmarks.append((revision, byID))
+            return revision > state.position
+        }
+        if isAhead { requestProgress() }
+        sendBookmarks()
+    }
+
+    private func sendBookmarks() {
+        let due: [FanOut.Delivery] = state.withLock { state in
+            let offered: Revision = state.offered
+            defer { state.bookmarks.removeAll { $0.revision <= offered } }
+            return state.bookmarks.filter { $0.revision <= offered }
+                .map { FanOut.Delivery(sessions: $0.sessions, step: .bookmark(offered)) }
+        }
+        fanOut.send(due)
     }
 
     /// Adds a session. It receives every change after `liveAfter`. Its kind has none between `lastChange` and that.
@@ -203,6 +225,7 @@ package final class WatchHub: Sendable {
         // The clients start a new watch with the changed definition.
         fanOut.send(outdated)
         state.withLock { $0.offered = batch.through }
+        sendBookmarks()
         report()
     }
 

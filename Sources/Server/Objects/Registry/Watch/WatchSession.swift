@@ -195,10 +195,23 @@ public final class WatchSession: Sendable {
             switch state.pace.tick() {
             case nil: return false
             case .timeout: state.isOver = true
-            case .bookmark: state.bookmark = offered
+            case .bookmark: state.bookmark = max(offered, state.bookmark ?? Revision.none)
             }
             return true
         }
+    }
+
+    /// Adds a bookmark. All changes up to `offered` have been added.
+    func bookmark(_ offered: Revision) {
+        wake { state in
+            if !state.isOver { state.bookmark = max(offered, state.bookmark ?? Revision.none) }
+            return !state.isOver
+        }
+    }
+
+    /// Has sessions return a bookmark as soon as they have all changes up to a revision of the store.
+    package static func requestBookmarks(from sessions: [WatchSession], at revision: Revision) {
+        sessions.first?.hub.requestBookmarks(for: sessions, at: revision)
     }
 
     /// Ends the watch after the pending items.
