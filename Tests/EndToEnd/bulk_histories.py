@@ -165,7 +165,9 @@ class History:
         fast = [self.writer(channel, resource, {}) for channel in CHANNELS for resource in CONTENTS]
         with concurrent.futures.ThreadPoolExecutor(len(slow + fast)) as pool, self.site.gate.closed():
             running = [pool.submit(self.send, *writer) for writer in slow]
-            eventually(lambda: len(self.site.gate.arrived) + sum(one.done() for one in running) >= len(slow))
+            # The bulk writers of a server wait for its first call to the webhook.
+            calls = len(CONTENTS) + len({client for client, channel, _ in slow if channel != "rest"})
+            eventually(lambda: len(self.site.gate.arrived) + sum(one.done() for one in running) >= calls)
             running += [pool.submit(self.send, *writer) for writer in fast]
             if container:
                 self.must(delete(container.resource, container.name))

@@ -256,39 +256,14 @@ def test_bulk_writes_take_turns_at_a_webhook(site, pool):
     with site.gate.closed():
         began = time.monotonic()
         many = pool.submit(admin.in_bulk, [create("secrets", f"turns/s{n}", {"labels": SLOW}) for n in range(150)])
-        eventually(lambda: len(site.gate.arrived) >= 32)
+        eventually(lambda: site.gate.arrived)
         one = pool.submit(user.in_bulk, [create("secrets", "turns/other", {"labels": SLOW})])
         eventually(lambda: "other" in site.gate.arrived)
-        # Each timeout of the webhook lets others in.
-        assert len(site.gate.arrived) <= 33 * (1 + (time.monotonic() - began) // 30)
+        assert len(site.gate.arrived) == 2 or time.monotonic() - began > 30
     assert codes(many.result() + one.result()) == [201] * 151
 
 
-def test_a_controller_takes_turns_at_a_webhook(site):
-    admin, _ = team(site, "scale-up")
-    released = threading.Semaphore(0)
-    labels = {"inject": "yes"}
-    injector = site.gate.configuration | {"objectSelector": {"matchLabels": labels}}
-    admin.add(create("mutatingwebhookconfigurations", "scale-up", webhooks=[injector]))
-    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main", "image": "web"}]}}
-    spec = {"replicas": 127, "template": template}
-    # After 63 pods, the controller creates 64 at a time. They have no names yet.
-    site.gate.arrived.clear()
-    site.gate.actions[None] = released.acquire
-    released.release(63)
-    try:
-        began = time.monotonic()
-        admin.add(create("replicationcontrollers", "scale-up/web", {"labels": {"app": "web"}}, spec=spec))
-        eventually(lambda: len(site.gate.arrived) >= 63 + 32)
-        time.sleep(1)
-        assert len(site.gate.arrived) <= 63 + 32 * (1 + (time.monotonic() - began) // 30)
-    finally:
-        site.gate.actions.clear()
-        released.release(127)
-    eventually(lambda: admin.get("replicationcontrollers", "scale-up/web")["status"]["replicas"] == 127)
-
-
-def test_five_jobs_call_a_webhook_at_a_time(site):
+def test_a_controller_begins_with_one_call_to_a_webhook(site):
     admin, _ = team(site, "herd")
     pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "task"}]}
     job = {"metadata": {"generateName": "task-", "labels": {"app": "task"}}}
@@ -297,22 +272,22 @@ def test_five_jobs_call_a_webhook_at_a_time(site):
         began = time.monotonic()
         for _ in range(20):
             assert admin.request("POST", "/apis/batch/v1/namespaces/herd/jobs", job)[0] == 201
-        eventually(lambda: len(site.gate.arrived) >= 5)
+        eventually(lambda: site.gate.arrived)
         time.sleep(1)
-        assert len(site.gate.arrived) <= 5 * (1 + (time.monotonic() - began) // 30)
+        assert len(site.gate.arrived) == 1 or time.monotonic() - began > 30
     eventually(lambda: len(admin.get("pods", "herd/")["items"]) == 20)
 
 
-def test_the_webhooks_of_a_server_share_as_many_turns_as_their_timeout_allows(site, pool):
+def test_the_webhooks_of_a_server_share_a_window(site, pool):
     admin, user = team(site, "shared")
     webhooks = [webhook(site, "shared", name=f"{name}.example.com", timeoutSeconds=5) for name in "abcd"]
     admin.add(create("validatingwebhookconfigurations", "shared", webhooks=webhooks))
     with site.gate.closed():
         began = time.monotonic()
         many = pool.submit(user.in_bulk, [create("secrets", f"shared/s{n}") for n in range(40)])
-        eventually(lambda: len(site.gate.arrived) >= 16)
+        eventually(lambda: site.gate.arrived)
         time.sleep(1)
-        assert len(site.gate.arrived) <= 16 * (1 + (time.monotonic() - began) // 5)
+        assert len(site.gate.arrived) == 1 or time.monotonic() - began > 5
     assert codes(many.result()) == [201] * 40
 
 
@@ -326,7 +301,7 @@ def test_a_retry_does_not_wait_for_its_turn_again(site, pool):
     site.gate.actions |= {f"s{n}": released.acquire for n in range(count)}
     try:
         many = pool.submit(user.in_bulk, [label("secrets", name, "mine") for name in names])
-        eventually(lambda: len(site.gate.arrived) >= 32)
+        eventually(lambda: site.gate.arrived)
         admin.in_bulk([label("secrets", name, "other") for name in names])
         eventually(lambda: released.release() or len(set(site.gate.arrived)) < len(site.gate.arrived))
         assert len(set(site.gate.arrived)) < count
@@ -389,10 +364,10 @@ def test_a_migration_takes_turns_at_the_conversion_webhook(site, pool):
         began = time.monotonic()
         serve(versions("v1"))
         many = pool.submit(admin.in_bulk, [label("oaks", name, "migrated") for name in names])
-        eventually(lambda: len(site.gate.arrived) >= 32)
+        eventually(lambda: site.gate.arrived)
         time.sleep(1)
         # The controllers list them too.
-        assert len(site.gate.arrived) < 50 or time.monotonic() - began > 30
+        assert len(site.gate.arrived) < 20 or time.monotonic() - began > 30
     assert codes(many.result()) == [200] * 60
     admin.add(delete(DEFINITIONS, "oaks.example.com"))
 

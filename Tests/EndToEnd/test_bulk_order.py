@@ -101,7 +101,7 @@ def test_a_slow_webhook_delays_no_unrelated_operation(site, admin):
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         with site.gate.closed():
             written = pool.submit(admin.in_bulk, operations)
-            eventually(lambda: len(site.gate.arrived) == 10)
+            eventually(lambda: site.gate.arrived)
             eventually(lambda: len(admin.get("secrets", "slow/?labelSelector=value")["items"]) == 100)
             assert not written.done()
         assert set(codes(written.result())) == {200, 201}

@@ -48,7 +48,7 @@ package struct UserLedger: Sendable {
         }
     }
 
-    var limits: Limits
+    let limits: Limits
     private(set) var total: Int = 0
     private var users: [TextKey: Int] = [:]
     private var tenants: [TextKey: Int] = [:]

@@ -9,18 +9,8 @@ package struct UserTurns<Job> {
 
     package init(_ limits: UserLedger.Limits) { ledger = UserLedger(limits) }
 
-    var isIdle: Bool { ledger.total == 0 }
-
-    /// Applies limits from now on, if they allow a user less than the current ones.
-    mutating func tighten(to limits: UserLedger.Limits) {
-        if limits.userMax < ledger.limits.userMax { ledger.limits = limits }
-    }
-
     /// Returns whether the job may run now. Otherwise ``end(for:)`` returns it later.
-    ///
-    /// - Parameter goesFirst: Whether it precedes the user's other jobs.
-    package mutating func begin(_ job: Job, for account: UserAccount, goesFirst: Bool = false) -> Bool {
-        if goesFirst, waiting[account.user]?.prepend(job) != nil { return false }
+    package mutating func begin(_ job: Job, for account: UserAccount) -> Bool {
         if !turns.isEmpty, waiting[account.user]?.append(job) != nil { return false }
         guard ledger.hasSpace(for: account) else {
             waiting[account.user] = [job]

@@ -55,6 +55,7 @@ extension Registry {
             caller: caller, verb: .create, type: route.type, resource: route.resource, subresource: route.subresource,
             namespace: target.namespace, name: target.name)
         (operation.definition, operation.audit) = (route.definition, audit)
+        operation.channel = .rest
         let options = Self.options(route, query, path: path)
         var request = AdmissionRequest(
             verb: .connect, operation: operation, object: options, old: nil, registry: self)

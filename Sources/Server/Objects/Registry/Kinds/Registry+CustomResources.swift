@@ -42,13 +42,16 @@ extension Registry {
         }
         var call: OutgoingCalls.Call?
         var turn: WebhookTurns.Turn?
-        defer { extendLifetime((call, turn)) }
+        defer {
+            turn?.recordResponse()
+            extendLifetime(call)
+        }
         // Conversions are cached and shared, so the whole operation counts as one call.
         if let kind = operation.definition?.custom, kind.webhook != nil, operation.verb != .watch {
             let server: String = "the conversion of \(operation.qualified)"
             // An existing object may be stored in an older version.
             if operation.type !== kind.storage || operation.verb != .create {
-                turn = try await outgoing.turns.wait(at: server, for: operation)
+                try await outgoing.turns.wait(at: server, timeout: .seconds(30), for: operation, into: &turn)
             }
             call = try await outgoing.begin(to: server, by: operation.caller)
         }

@@ -23,18 +23,7 @@ struct ImagePolicyWebhook: OptionalPlugin, ConfigurablePlugin {
         guard let policy = settings.imagePolicy, let backend = settings.imagePolicyBackend else {
             throw request.refusal("\(name) has no backend")
         }
-        let server: String = "the image policy backend"
-        let turn: WebhookTurns.Turn? = try await request.registry.outgoing.turns.wait(
-            at: server, for: request.operation, holding: request.object)
-        defer { extendLifetime(turn) }
-        let call = try await request.registry.outgoing.begin(
-            to: server, bytes: review.count, by: request.operation.caller)
-        defer { extendLifetime(call) }
-        let status: ImageReviewStatus
-        do throws(WebhookFailure) { status = try await policy.status(of: review, from: backend, request) } catch {
-            if error.isLocalLimit { throw .tooManyCalls(to: server) }
-            // A client must not get past the backend by cancelling its own request.
-            guard policy.allowsOnFailure, !Task.isCancelled else { throw request.refusal(error.reason) }
+        guard let status = try await status(of: review, policy, backend, request) else {
             request.operation.audit?.annotate(Self.auditPrefix + "failed-open", "true")
             return
         }
@@ -44,6 +33,31 @@ struct ImagePolicyWebhook: OptionalPlugin, ConfigurablePlugin {
             status.reason.isEmpty
                 ? "one or more images rejected by webhook backend"
                 : "image policy webhook backend denied one or more images: \(status.reason)")
+    }
+
+    /// Returns nil if the backend fails, and the policy then allows the pod.
+    private func status(
+        of review: [UInt8], _ policy: ImagePolicy, _ backend: any ImagePolicyBackend, _ request: AdmissionRequest
+    ) async throws(APIError) -> ImageReviewStatus? {
+        let server: String = "the image policy backend"
+        let outgoing: OutgoingCalls = request.registry.outgoing
+        var turn: WebhookTurns.Turn?
+        while true {
+            try await outgoing.turns.wait(at: server, for: request.operation, holding: request.object, into: &turn)
+            let call = try await outgoing.begin(to: server, bytes: review.count, by: request.operation.caller)
+            defer { extendLifetime(call) }
+            do throws(WebhookFailure) {
+                let status: ImageReviewStatus = try await policy.status(of: review, from: backend, request)
+                turn?.recordResponse()
+                return status
+            } catch {
+                if error.isLocalLimit { throw .tooManyCalls(to: server) }
+                if turn?.recordFailure() == false { continue }
+                // A client must not get past the backend by cancelling its own request.
+                guard policy.allowsOnFailure, !Task.isCancelled else { throw request.refusal(error.reason) }
+                return nil
+            }
+        }
     }
 
     /// Returns an ImageReview as JSON; nil if the request cannot set images.

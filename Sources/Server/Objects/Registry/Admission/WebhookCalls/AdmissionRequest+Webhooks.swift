@@ -15,25 +15,15 @@ extension AdmissionRequest {
 
     /// Calls one webhook.
     ///
-    /// - Parameter deadline: Is postponed by the time that the operation waits for its turn.
+    /// - Parameter deadline: Is postponed by the time before the last call.
     /// - Returns: Its JSON patch; nil if it does not change the object.
     func call(
         _ match: WebhookTable.Match, isMutating: Bool, until deadline: inout ContinuousClock.Instant
     ) async throws(WebhookError) -> [UInt8]? {
         let webhook: Webhook = match.webhook
-        var turn: WebhookTurns.Turn?
-        defer { extendLifetime(turn) }
-        if operation.takesTurns {
-            let left: Duration = deadline - ContinuousClock.now
-            do throws(APIError) {
-                turn = try await registry.outgoing.turns.wait(
-                    at: webhook.place.server, timeoutSeconds: webhook.timeoutSeconds, for: operation, holding: object)
-            } catch { throw .notAsked(error) }
-            deadline = ContinuousClock.now + left
-        }
-        let start: ContinuousClock.Instant = .now
+        var start: ContinuousClock.Instant = .now
         do throws(WebhookError) {
-            guard let response = try await response(of: match, isMutating: isMutating, until: deadline) else {
+            guard let response = try await responseInTurn(of: match, isMutating: isMutating, &start, &deadline) else {
                 return nil
             }
             for (key, value) in response.auditAnnotations {
@@ -73,6 +63,33 @@ extension AdmissionRequest {
             .init(
                 webhook: webhook.name, isMutating: isMutating, operation: operationName, outcome: outcome,
                 code: min(code, 600)))
+    }
+
+    /// Asks a webhook when it is the operation's turn, and again if concurrent calls may have made it fail.
+    ///
+    /// - Parameter start: Gets the beginning of the last call.
+    private func responseInTurn(
+        of match: WebhookTable.Match, isMutating: Bool, _ start: inout ContinuousClock.Instant,
+        _ deadline: inout ContinuousClock.Instant
+    ) async throws(WebhookError) -> AdmissionReviewResponse? {
+        let left: Duration = deadline - start
+        var turn: WebhookTurns.Turn?
+        while true {
+            do throws(APIError) {
+                try await registry.outgoing.turns.wait(
+                    at: match.webhook.place.server, timeout: .seconds(match.webhook.timeoutSeconds), for: operation,
+                    holding: object, into: &turn)
+            } catch { throw .notAsked(error) }
+            start = .now
+            deadline = start + left
+            do throws(WebhookError) {
+                let response = try await response(of: match, isMutating: isMutating, until: deadline)
+                turn?.recordResponse()
+                return response
+            } catch {
+                guard case .failed = error, turn?.recordFailure() == false else { throw error }
+            }
+        }
     }
 
     /// Asks a webhook. Nil if its pods are on simulated nodes.
