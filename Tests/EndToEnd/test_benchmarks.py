@@ -74,6 +74,11 @@ def test_each_client_of_the_bulk_benchmark_writes_its_jobs(tmp_path):
         "create": 3, "similar": 2, "patch": 3, "delete": 3, "read": 2, "python": 2}
 
 
+def test_each_part_of_the_batch_benchmark_has_its_figures(tmp_path):
+    figures = python("batch.py", "--martlet", (BIN / "martlet").absolute(), "--work", tmp_path, "--count=20", "--json")
+    assert len(figures) == 4
+
+
 def test_equal_pods_of_a_trace_are_packed_to_the_lower_bound(tmp_path):
     (tmp_path / "nodes.csv").write_text("cpu_milli,memory_mib,gpu\n96000,393216,8\n")
     (tmp_path / "pods-default.csv").write_text("cpu_milli,memory_mib,num_gpu,gpu_milli\n" + "8000,1024,1,500\n" * 30)

@@ -51,17 +51,14 @@ def main() -> None:
 
 
 def start_kubernetes(
-    asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack
+    asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack, has_default_rates: bool = False
 ) -> tuple[Server, list[Process]]:
     store = stack.enter_context(Etcd(asked.etcd, None, str(work / "etcd")))
     server = stack.enter_context(KubeAPIServer(asked.kubernetes / "kube-apiserver", work, store))
     stack.callback(server.process.kill)
-    flags = [
-        f"--kubeconfig={write_kubeconfig(server, work)}",
-        "--leader-elect=false",
-        f"--kube-api-qps={REQUESTS_PER_SECOND}",
-        f"--kube-api-burst={REQUESTS_PER_SECOND}",
-    ]
+    flags = [f"--kubeconfig={write_kubeconfig(server, work)}", "--leader-elect=false"]
+    if not has_default_rates:
+        flags += [f"--kube-api-qps={REQUESTS_PER_SECOND}", f"--kube-api-burst={REQUESTS_PER_SECOND}"]
     scheduler = stack.enter_context(component(server, asked.kubernetes / "kube-scheduler", *flags))
     controllers = stack.enter_context(
         component(
