@@ -16,12 +16,16 @@ struct AppliedBody: Sendable {
 
     /// - Throws: 400 for an invalid body, or one of another kind; 500 for one that does not match the schema. All have
     ///   Kubernetes' messages.
-    init(_ operation: Operation) throws(APIError) {
+    init(_ operation: Operation, owners: BatchOwners? = nil) throws(APIError) {
         guard case .encoded(let bytes, _) = operation.body, let manager = operation.fieldManager(.apply) else {
             throw .badRequest("a patch needs a body")
         }
         let type = operation.bodyType
-        let (json, written) = try Self.read(bytes, operation)
+        var (json, written) = try Self.read(bytes, operation)
+        if let completed = owners?.completed(written, in: operation.namespace) {
+            json = Value.map(completed).json
+            written = completed
+        }
         let named = Self.name(written["apiVersion"]?.asString ?? "", written["kind"]?.asString ?? "")
         guard named == Self.name(type.clientAPIVersion, type.kind) else {
             throw .badRequest("invalid object type: \(named)")

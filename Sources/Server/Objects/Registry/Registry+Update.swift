@@ -62,7 +62,7 @@ extension Registry {
 
     /// Server-side apply: merges a configuration into an object, or creates it.
     private func apply(_ operation: Operation) async throws(APIError) -> Outcome {
-        var body = try AppliedBody(operation)
+        var body = try AppliedBody(operation, owners: storage.owners)
         let name = operation.name ?? ""
         let found: EncodedObject? = try find(operation, name: name)
         body.isOverOtherSchema = found?.original != nil

@@ -87,6 +87,7 @@ extension Registry {
         var admitted: Proposal = proposal
         let old: Message? = proposal.old
         if old == nil { admitted.object.removeDeletion() }
+        storage.owners?.complete(&admitted.object, in: operation.namespace)
         if let kind = operation.definition?.custom, admitted.object.content == old?.content {
             // As in Kubernetes, an apply that changes nothing adds no defaults.
             var probe: Message = admitted.object

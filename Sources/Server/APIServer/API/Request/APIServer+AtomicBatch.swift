@@ -1,4 +1,5 @@
 public import APIErrors
+import Authorization
 import Registry
 import StoreCore
 
@@ -61,6 +62,9 @@ extension APIServer {
                     return .refused(index: index, error, warnings: warnings)
                 }
                 executed.append(result)
+                if request.createsOrApplies, case .success(.object(let object, _)) = result.result {
+                    try batch.offerAsOwner(object)
+                }
                 try batch.checkSize()
                 try results.add(result)
             }
@@ -114,6 +118,12 @@ extension APIServer {
             request.result = .failure(error)
             _ = await response(to: request)
         }
+    }
+}
+
+extension ObjectRequest {
+    fileprivate var createsOrApplies: Bool {
+        target.subresource == nil && (target.verb == "create" || mediaType == PatchKind.apply.rawValue)
     }
 }
 

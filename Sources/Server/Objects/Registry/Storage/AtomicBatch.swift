@@ -43,6 +43,7 @@ package final class AtomicBatch: Sendable {
         /// For each write, the stored revision of the object that it changes; ``Revision/none`` for a new object.
         var earlier: [Int64: Revision] = [:]
         var endings: [@Sendable () -> Void] = []
+        var owners: BatchOwners = BatchOwners()
 
         /// Two different revisions for one key make the transaction fail.
         mutating func expect(_ key: [UInt8], at revision: Revision) {
@@ -91,6 +92,17 @@ package final class AtomicBatch: Sendable {
             transaction.separatesRevisions = state.writeCount > 1
             return transaction
         }
+    }
+
+    var owners: BatchOwners { state.withLock { $0.owners } }
+
+    /// Lets the owner references of later operations name an object without its uid.
+    package func offerAsOwner(_ object: EncodedObject) throws(APIError) {
+        let header: ObjectHeader
+        do throws(ProtobufError) { header = try ObjectHeader(object.bytes) } catch {
+            throw .damaged(object.type, error)
+        }
+        state.withLock { $0.owners.add(header, of: object.type) }
     }
 
     /// Calls `body` when the batch ends.
