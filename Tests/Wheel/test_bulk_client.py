@@ -23,7 +23,7 @@ import pytest
 import yaml
 from martlet.bulk import (
     Apply, BulkError, Client, Create, Delete, KubeconfigError, Patch, RejectedError, Selection, Snapshot, Target,
-    UnknownOutcomeError, Update,
+    UnknownOutcomeError, Update, load_yaml,
 )
 from martlet.bulk.connection import Backoff
 from martlet.bulk.sender import Sender
@@ -160,6 +160,16 @@ def test_the_documents_of_a_file_are_accepted(client):
     assert [outcome.code for outcome in client.apply(yaml.safe_load_all(text))] == [200] * 4
     for outcome in client.submit([Create(None), Create(documents[3])]):
         assert outcome.rejected and "pass the documents to `create` or `apply`" in outcome.message
+
+
+def test_the_times_of_a_file_stay_as_they_are_written(client):
+    times = ["2026-01-02", "2026-01-02 03:04:05", "2026-01-02T03:04:05.50Z", "2026-01-02t03:04:05+00:00"]
+    data = "".join(f"  key-{number}: {time}\n" for number, time in enumerate(times))
+    text = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a, labels: {{test: 'yes'}}}}\ndata:\n{data}"
+    client.create(load_yaml(text + "  2026-01-02: a\n"))
+    assert list(client.read(maps(client)).objects[0]["data"].values()) == ["a", *times]
+    with pytest.raises(RejectedError, match="has no time zone: add one, or read YAML with `martlet.bulk.load_yaml`"):
+        client.apply(yaml.safe_load_all(text))
 
 
 def test_the_result_of_to_dict_is_rejected_with_its_cause(client):

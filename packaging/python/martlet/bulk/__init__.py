@@ -8,11 +8,12 @@
 """
 
 from martlet.bulk.client import Client
+from martlet.bulk.documents import load_yaml
 from martlet.bulk.errors import BulkError, KubeconfigError, RejectedError, UnknownOutcomeError
 from martlet.bulk.operations import Apply, Create, Delete, Operation, Outcome, Patch, Target, Update
 from martlet.bulk.selections import Change, Selection, Snapshot
 
 __all__ = [
     "Apply", "BulkError", "Change", "Client", "Create", "Delete", "KubeconfigError", "Operation", "Outcome", "Patch",
-    "RejectedError", "Selection", "Snapshot", "Target", "UnknownOutcomeError", "Update",
+    "RejectedError", "Selection", "Snapshot", "Target", "UnknownOutcomeError", "Update", "load_yaml",
 ]

@@ -1,10 +1,24 @@
 """Finds the objects in the documents of a file."""
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from typing import IO, Any
+
+import yaml
 
 from martlet.bulk.models import is_model
 from martlet.bulk.operations import Manifest
+
+
+class _Loader(yaml.SafeLoader):
+    pass
+
+
+_Loader.add_constructor("tag:yaml.org,2002:timestamp", lambda _, node: node.value)
+
+
+def load_yaml(source: str | bytes | IO[str] | IO[bytes]) -> Iterator[Any]:
+    """Yields the documents of a text or a file. Unlike `yaml.safe_load_all`, it keeps times as they are written."""
+    return yaml.load_all(source, _Loader)
 
 
 def objects_in(documents: Iterable[Manifest | None]) -> Iterator[Manifest]:

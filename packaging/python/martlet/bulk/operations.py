@@ -145,7 +145,7 @@ def _plain(value: object) -> object:
     if isinstance(value, Mapping):
         return dict(value)
     if isinstance(value, datetime.datetime) and value.tzinfo is None:
-        return value.isoformat() + "Z"
+        raise TypeError(f"the time {value} has no time zone: add one, or read YAML with `martlet.bulk.load_yaml`")
     if isinstance(value, datetime.date):
         return value.isoformat().replace("+00:00", "Z")
     raise TypeError(f"a value of type {type(value).__name__} cannot be part of a Kubernetes object")
