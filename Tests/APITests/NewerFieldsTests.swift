@@ -10,7 +10,6 @@ struct NewerFieldsTests {
     private struct Members: OtherMembers {
         let haveOtherBuilds: Bool
         var keyConflict: String? { nil }
-        var findPartlyRandomUIDs: Bool { true }
         func names(lacking field: String) -> [String] { [] }
     }
 

@@ -172,7 +172,7 @@ struct RecipeTests {
             request.mediaType = "application/json"
             request.body = Array(
                 #"{"metadata":{"\#(field)":"p\#(index % 5)"},"spec":{"containers":[{"name":"c","image":"i"}]}}"#.utf8)
-            request.requestID = RequestID("\(index % 5)")
+            request.requestID = RequestID("\(index % 5)", in: RequestSeries(.ids))
             if case .object(let object, _) = try await world.server.respond(to: request).result.get() {
                 headers.append(try ObjectHeader(object.bytes))
             }

@@ -2,7 +2,7 @@ import API
 import APIErrors
 import Authentication
 import Authorization
-import Registry
+@testable import Registry
 import Store
 import StoreCore
 import Testing
@@ -10,10 +10,19 @@ import Wire
 
 @Suite("A create with an ID")
 struct RepeatedCreateTests {
+    private static let maps: String = "/api/v1/namespaces/a/configmaps"
+
     private func create(
         _ metadata: String, id: String, by name: String = "admin", groups: [String] = ["system:masters"],
-        in world: World, at server: APIServer? = nil
+        in world: World
     ) async throws -> ObjectResponse {
+        let request = request(metadata, RequestID(id, in: RequestSeries(.ids)), by: name, groups: groups)
+        return await world.server.respond(to: request)
+    }
+
+    private func request(
+        _ metadata: String, _ id: RequestID, by name: String = "admin", groups: [String] = ["system:masters"]
+    ) -> ObjectRequest {
         var request = ObjectRequest(
             caller: UserInfo(name: name, groups: groups),
             target: RequestTarget(
@@ -22,8 +31,25 @@ struct RepeatedCreateTests {
             parameters: QueryParameters([]))
         request.mediaType = "application/json"
         request.body = Array(#"{"metadata":{\#(metadata)},"data":{"v":"1"}}"#.utf8)
-        request.requestID = RequestID(id)
-        return await (server ?? world.server).respond(to: request)
+        request.requestID = id
+        return request
+    }
+
+    private func id(_ index: UInt64, _ kind: RequestSeries.Kind, run: String = "run") -> RequestID {
+        RequestID("\(run)/\(index)", in: RequestSeries(kind, runID: run), index: index)
+    }
+
+    private func compact(_ world: World, keeping countMax: Int = 100) async throws {
+        try await world.must(
+            .merge("/api/v1/namespaces/a", #"{"metadata":{"labels":{"at":"\#(world.store.revision)"}}}"#))
+        try await world.store.compact(at: world.store.revision)
+        var compaction = RequestCompaction(of: world.store)
+        compaction.countsMax = compaction.countsMax.mapValues { _ in countMax }
+        try await compaction.catchUp()
+    }
+
+    private func recordCount(_ world: World) throws -> Int {
+        try world.store.count(.prefix(RequestSeries.root), at: world.store.revision)
     }
 
     private func header(_ response: ObjectResponse) throws -> ObjectHeader {
@@ -40,28 +66,113 @@ struct RepeatedCreateTests {
         #expect(world.store.revision == revision)
     }
 
-    @Test("gives an object that is created again a new uid")
-    func newUID() async throws {
+    @Test(
+        "creates no second object after the first is gone", arguments: [#""name":"x""#, #""generateName":"x-""#],
+        RequestSeries.Kind.allCases)
+    func once(metadata: String, kind: RequestSeries.Kind) async throws {
         let world = try await World()
-        let first = try header(try await create(#""name":"x""#, id: "1", in: world))
-        try await world.must(.delete("/api/v1/namespaces/a/configmaps/x"))
-        #expect(try header(try await create(#""name":"x""#, id: "1", in: world)).uid != first.uid)
+        let request: ObjectRequest = request(metadata, id(7, kind))
+        let first: ObjectResponse = await world.server.respond(to: request)
+        #expect(first.result.httpStatus == 201)
+        #expect(await world.server.respond(to: request).result.httpStatus == 200)
+        try await world.must(.delete("\(Self.maps)/\(try header(first).name)"))
+        let again: ObjectResponse = await (try world.anotherServer()).respond(to: request)
+        #expect(try header(again) == header(first))
+        #expect(again.result.httpStatus == 200)
+        try await compact(world)
+        let late: ObjectResponse = await world.server.respond(to: request)
+        #expect(throws: APIError.usedRequestID) { try late.result.get() }
+        #expect(try await world.ask(.get("\(Self.maps)/\(try header(first).name)")).status == 404)
     }
 
-    private struct WithEarlierMember: OtherMembers {
-        var haveOtherBuilds: Bool { true }
-        var keyConflict: String? { nil }
-        var findPartlyRandomUIDs: Bool { false }
-        func names(lacking field: String) -> [String] { [] }
+    @Test("leaves one record for a run, in which rejected and unsent operations can still succeed")
+    func runs() async throws {
+        let world = try await World()
+        for index: UInt64 in 0..<30 where index != 20 {
+            _ = await world.server.respond(
+                to: request(#""name":"\#(index == 10 ? "X" : "x")\#(index)""#, id(index, .run)))
+        }
+        try await compact(world)
+        #expect(try recordCount(world) == 1)
+        var codes: [Int] = []
+        for index: UInt64 in [9, 10, 20, 29, 30] {
+            codes.append(
+                await world.server.respond(to: request(#""name":"x\#(index)""#, id(index, .run))).result.httpStatus)
+        }
+        #expect(codes == [200, 201, 201, 200, 201])
     }
 
-    @Test("has the uid of 0.2.0 while such a member may get the repetition, and is found after the upgrade")
+    @Test("is not taken for done if its index was used for another object")
+    func reusedIndex() async throws {
+        let world = try await World()
+        _ = await world.server.respond(to: request(#""name":"x""#, id(0, .run)))
+        #expect(await world.server.respond(to: request(#""name":"y""#, id(0, .run))).result.httpStatus == 504)
+    }
+
+    @Test("has one effect if an earlier attempt is written late", arguments: [false, true])
+    func lateWrite(isCompacted: Bool) async throws {
+        let world = try await World()
+        let request: ObjectRequest = request(#""name":"x""#, id(0, .run))
+        guard case .writing(let late) = await world.server.begin(request) else {
+            throw WorldError(what: "not deferred")
+        }
+        #expect(await world.server.respond(to: request).result.httpStatus == 201)
+        try await world.must(.delete("\(Self.maps)/x"))
+        if isCompacted { try await compact(world) }
+        let written: [DeferredWrite.Result] = await withCheckedContinuation { continuation in
+            world.server.store([late]) { continuation.resume(returning: $0) }
+        }
+        #expect(await world.server.finish(late, after: written[0]).result.httpStatus == (isCompacted ? 504 : 200))
+        #expect(try await world.ask(.get("\(Self.maps)/x")).status == 404)
+    }
+
+    @Test("stays rejected in the same delivery", arguments: [false, true])
+    func rejection(isCompacted: Bool) async throws {
+        let world = try await World()
+        func send(_ delivery: String) async -> Int {
+            var id: RequestID = id(0, .run)
+            id.rejection = (RequestSeries(.temporaryRun, runID: delivery), 0)
+            return await world.server.respond(to: request(#""name":"x""#, id)).result.httpStatus
+        }
+        _ = try await create(#""name":"x""#, id: "other", in: world)
+        #expect(await send("first") == 409)
+        try await world.must(.delete("\(Self.maps)/x"))
+        if isCompacted { try await compact(world) }
+        #expect(await [send("first"), send("second")] == [409, 201])
+    }
+
+    @Test("is forgotten first for the user with the most", arguments: RequestSeries.Kind.allCases)
+    func limits(kind: RequestSeries.Kind) async throws {
+        let world = try await World()
+        let requests: [ObjectRequest] = (0..<10).map {
+            request(#""name":"x\#($0)""#, id(0, kind, run: "run-\($0)"), by: $0 == 0 ? "quiet" : "busy")
+        }
+        for (number, request) in requests.enumerated() {
+            _ = await world.server.respond(to: request)
+            try await world.must(.delete("\(Self.maps)/x\(number)"))
+            try await compact(world, keeping: 4)
+        }
+        #expect(try recordCount(world) == 4)
+        var codes: [Int] = []
+        for number in [0, 1, 9] { codes.append(await world.server.respond(to: requests[number]).result.httpStatus) }
+        #expect(codes == [504, 201, 504])
+    }
+
+    @Test("has a record of limited size that forgets no index, and keeps wide and new gaps")
+    func records() {
+        let done: [UInt64] = (0..<10_000).filter { $0 % 2 == 0 && $0 != 100 } + [UInt64.max]
+        var record = RunRecord()
+        for start in stride(from: 0, to: done.count, by: 700) { record.add(Array(done.dropFirst(start).prefix(700))) }
+        #expect(record.ranges.count == RunRecord.rangesMax && RunRecord(record.bytes) == record)
+        let gaps: [UInt64] = [100, 9_997, 10_000]
+        #expect(done.allSatisfy { record.contains($0) } && !gaps.contains { record.contains($0) })
+        #expect(RunRecord([1, 2, 3]).contains(5))
+    }
+
+    @Test("has the first half of the uid that earlier versions derive")
     func upgrade() async throws {
-        let world = try await World()
-        let mixed = try world.anotherServer(among: WithEarlierMember())
-        let first = try header(try await create(#""generateName":"x-""#, id: "1", in: world, at: mixed))
-        #expect(first.uid == "5cdc5eac-1bc4-800f-b9a2-3cbda7888761")
-        #expect(try header(try await create(#""generateName":"x-""#, id: "1", in: world)) == first)
+        let uid: String = try header(try await create(#""generateName":"x-""#, id: "1", in: try await World())).uid
+        #expect(uid.hasPrefix("5cdc5eac-1bc4-800f-"))
     }
 
     @Test("does not find the object of another ID or user")

@@ -267,7 +267,7 @@ def test_retry(bulk, stub):
         operation.create.request_id = "request 1"
         return stub.Write(batch(bulk, [operation])).outcomes[0]
     first, second = once(), once()
-    assert first.code == second.code == 201
+    assert (first.code, second.code) == (201, 200)
     assert (first.name, first.uid, first.resource_version) == (second.name, second.uid, second.resource_version)
 
 
@@ -276,16 +276,15 @@ def test_a_retry_finds_its_object_when_an_earlier_name_has_become_free(bulk, stu
     account = f"taken-{similar}"
     assert stub.Write(batch(bulk, [created(bulk, "ServiceAccount", account)])).outcomes[0].code == 201
 
-    def create(name, request_id=""):
+    def create(name, request_id="", **fields):
         spec = {"serviceAccountName": account, "containers": [{"name": "c", "image": "i"}]}
         operation = created(bulk, "Pod", name, 0, request_id, {"generateName": f"taken-{similar}-"}, spec=spec)
-        return stub.Write(batch(bulk, [operation])).outcomes[0].name
+        return stub.Write(batch(bulk, [operation], **fields)).outcomes[0].name
 
     def delete(name):
         assert stub.Write(batch(bulk, [changed(bulk, "pods", name)])).outcomes[0].code == 200
 
-    first_choice = create("", "once")
-    delete(first_choice)
+    first_choice = create("", "once", dry_run=True)
     create(first_choice)
     second_choice = create("", "once")
     delete(first_choice)

@@ -101,7 +101,7 @@ def test_submit_continues_after_an_object_or_an_error_that_is_too_large(server, 
     assert "objects.json, line 2: Secret: Request entity too large" in text and "objects.json, line 3: Secret: " in text
 
 
-def test_submit_does_not_report_a_lost_create_as_rejected(server, tmp_path):
+def test_submit_finds_a_lost_create_whose_object_is_replaced(server, tmp_path):
     secrets = "/api/v1/namespaces/default/secrets"
 
     def replace_and_cut(number):
@@ -109,8 +109,8 @@ def test_submit_does_not_report_a_lost_create_as_rejected(server, tmp_path):
             return False
         return ask(connect(server), "POST", secrets, secret("lost"))[0] == 201
 
-    status, text = submit_through_balancer(server, tmp_path, [secret("lost")], is_cut=replace_and_cut)
-    assert status == 1 and 'unknown outcome: secrets "lost" already exists' in text, text
+    result = submit_through_balancer(server, tmp_path, [secret("lost")], is_cut=replace_and_cut)
+    assert result == (0, "1 of 1 objects created\n")
 
 
 def check_effects(bulk, plane, interrupt):

@@ -111,6 +111,7 @@ package struct ControlPlane {
             Service(on: .everyMember) { await settings.encryption?.follow(time, registry) },
             Service(on: .everyMember) { await members.run() },
             Service(on: .everyMember) { await snapshots.run() },
+            Service.compactingRequests(in: backend.store, time),
             Service(on: .agreeingMember) { await lease?.keepAlive() },
             Service(on: .everyMember) { await bootstrap.builtIn.record(registry.tokenUses) },
             Service(on: .leader) {

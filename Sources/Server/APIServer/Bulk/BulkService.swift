@@ -37,8 +37,12 @@ public struct BulkService: Sendable {
             Self.name,
             [
                 "Write": method { call, account throws(GRPCStatus) in try await write(call, account) },
+                "WriteOnce": method { call, account throws(GRPCStatus) in try await write(call, account) },
                 "Submit": method(
-                    initialMetadata: ["martlet-operations-in-flight": "\(OperationSchedule.Limits().unansweredMax)"]
+                    initialMetadata: [
+                        "martlet-operations-in-flight": "\(OperationSchedule.Limits().unansweredMax)",
+                        "martlet-creates": "at-most-once",
+                    ]
                 ) { call, account throws(GRPCStatus) in try await submit(call, account) },
                 "Read": method { call, account throws(GRPCStatus) in try await read(call, account) },
                 "Follow": method { call, account throws(GRPCStatus) in try await follow(call, account) },

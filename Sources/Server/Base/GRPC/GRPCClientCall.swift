@@ -52,6 +52,11 @@ public final class GRPCClientCall: Sendable {
         await call.finish(with: last.map { MessageSplitter.frame($0, isCompressed: false) } ?? [])
     }
 
+    /// Waits for the beginning of the response, and returns a field of its metadata.
+    public func metadata(_ name: String) async throws(GRPCStatus) -> String? {
+        do throws(HTTPClientError) { return try await call.head().headers[name] } catch { throw GRPCStatus(error) }
+    }
+
     /// Calls `receive` with each message of the server, until the last one.
     ///
     /// - Throws: The status of the call if it is not a success.

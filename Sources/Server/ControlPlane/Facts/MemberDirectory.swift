@@ -59,14 +59,6 @@ final class MemberDirectory: OtherMembers {
 
     var keyConflict: String? { state.withLock { state in state.id.flatMap { state.comparison.keyConflicts[$0] } } }
 
-    var findPartlyRandomUIDs: Bool {
-        guard records != nil else { return true }
-        let known: [KnownMember] = state.withLock { $0.comparison.members }
-        return (known.isEmpty ? current().comparison.members : known).allSatisfy {
-            $0.facts?.findsPartlyRandomUIDs == true
-        }
-    }
-
     var haveOtherBuilds: Bool { state.withLock { $0.comparison.buildCount > 1 } }
 
     func names(lacking field: String) -> [String] { current().comparison.names(lacking: field) }

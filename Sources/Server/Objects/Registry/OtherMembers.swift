@@ -6,9 +6,6 @@ package protocol OtherMembers: Sendable {
     /// Whether any member runs another build than this one, as during an upgrade.
     var haveOtherBuilds: Bool { get }
 
-    /// Whether all of them recognize a repeated create by half of its object's uid.
-    var findPartlyRandomUIDs: Bool { get }
-
     /// Returns the names of the members that would erase a field of the SchedulingPolicy, such as `spec.rebalance`.
     func names(lacking field: String) -> [String]
 }

@@ -13,8 +13,7 @@ extension Registry {
         }
         try setNamespace(of: &proposal.object, operation)
         if case .undeleted = operation.body { proposal = try undeletion(of: proposal.object, operation) }
-        guard let id = operation.write.requestID else { return try await write(proposal, operation) }
-        return try await create(proposal, oncePer: id, operation)
+        return try await write(proposal, operation)
     }
 
     /// Gives an object the namespace of the request. A cluster-scoped object loses the one that it names.

@@ -50,13 +50,14 @@ extension Registry {
         var deadline: ContinuousClock.Instant?
         while retriesLeft >= 0 {
             var given = object
+            let mark: RequestMark? = try newMark(uid: object.metadata.uid, name: name, operation)
             let reservation = try hooks?.reserve(for: &given, replacing: current?.tree, operation, self)
             defer { if let reservation { storage.whenSettled(reservation.release) } }
             if reservation != nil { operation.deferred?.decline() }
             let result: StoreResult
             do throws(StoreError) {
                 result = try await store(
-                    given, over: current, in: containers, claiming: reservation, lacksDefaults, operation)
+                    given, over: current, in: containers, claiming: reservation, mark, lacksDefaults, operation)
             } catch {
                 guard case .conflict = error else { throw APIError(store: error) }
                 guard let current else { throw try alreadyExists(operation, name) }
@@ -122,7 +123,7 @@ extension Registry {
 
     private func store(
         _ new: Message, over current: CurrentObject?, in containers: [Container], claiming reservation: Reservation?,
-        _ lacksDefaults: Bool,
+        _ mark: RequestMark?, _ lacksDefaults: Bool,
         _ operation: Operation
     ) async throws(StoreError) -> StoreResult {
         let key = key(operation, name: new.metadata.name)
@@ -153,6 +154,7 @@ extension Registry {
         }
         var companions = try companions(of: new, replacing: current?.tree, reservation, operation)
         companions.containers = containers
+        companions.mark = mark
         if operation.wantsJSON { object.json = SharedJSON() }
         let result: ObjectStorage.WriteResult
         do throws(StoreError) {

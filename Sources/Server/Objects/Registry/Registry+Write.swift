@@ -72,10 +72,10 @@ extension Registry {
             do throws(APIError) { return try await store(named, in: namespace, operation) } catch {
                 guard error.reason == .alreadyExists else { throw error }
                 let name: String = named.object.metadata.name
-                if named.nameSeed != nil, let uid = named.uid, let found = try created(uid, among: [name], operation) {
-                    return found
-                }
                 guard isNameGenerated else { throw error }
+                if named.nameSeed != nil, let uid = named.uid, try created(uid, among: [name], operation) != nil {
+                    throw error
+                }
                 guard attempt + 1 < Self.generatedNamesMax else { throw .generatedNameTaken(operation.qualified, name) }
             }
         }

@@ -185,7 +185,9 @@ public final class Registry: Sendable {
         case .get: return .object(try get(operation), status: 200)
         case .list: return .list(try await listConverted(operation))
         case .watch: return .watch(try watch(operation))
-        case .create: return .object(try await create(proposal(in: operation), operation), status: 201)
+        case .create:
+            if let id = operation.write.requestID { return try await create(oncePer: id, operation) }
+            return .object(try await create(proposal(in: operation), operation), status: 201)
         case .update: return try await update(operation)
         case .patch: return try await patch(operation)
         case .delete: return try await delete(operation)

@@ -54,6 +54,8 @@ enum BulkMessages {
         batch.add(8, settings.fieldManager)
         batch.add(9, settings.fieldValidation.parameter)
         batch.add(10, settings.isDryRun)
+        batch.add(11, settings.runID)
+        batch.add(12, true)  // nobody resumes the run
         return batch.bytes
     }
 

@@ -79,6 +79,8 @@ struct LostConnection: Error {
     let failure: CommandError
     /// The objects that may have reached the server.
     let sentIDs: [Int]
+    /// False for a server up to 0.5.0, which does not record its creates. Nobody could recognize their repetitions.
+    var areCreatesRecorded: Bool = true
 }
 
 extension Cluster {
@@ -93,6 +95,8 @@ extension Cluster {
         let id: Int
         let manifest: Manifest
         let action: Action
+        /// Whether an earlier attempt may have taken effect.
+        var isDoubtful: Bool = false
     }
 
     /// Leaves room in a message for the other fields of a batch.
@@ -249,6 +253,7 @@ extension Cluster {
         {
             throw LostConnection(failure: failure, sentIDs: [])
         }
+        let areCreatesRecorded: Bool = try await checkRecording(of: writes, by: call)
         let batches: [[Write]] = settings.isAtomic ? [writes] : Self.batches(of: writes)
         let sending = Task { () -> [Int] in
             var sentIDs: [Int] = []
@@ -267,7 +272,11 @@ extension Cluster {
         do {
             // An atomic batch calls the webhooks of all its objects before its only result.
             while let message = try await settings.isAtomic ? call.nextMessage() : Self.nextMessage(of: call) {
-                receive(try BulkMessages.outcomes(message))
+                var outcomes: [WriteOutcome] = try BulkMessages.outcomes(message)
+                for index in outcomes.indices where outcomes[index].isUnknown && !areCreatesRecorded {
+                    outcomes[index].retryAfterSeconds = 0
+                }
+                receive(outcomes)
             }
         } catch let status as GRPCStatus {
             let mayBeTooLarge: Bool = settings.isAtomic && status.code == .resourceExhausted
@@ -279,8 +288,30 @@ extension Cluster {
         let sentIDs: [Int] = await sending.value
         await call.shutdown()
         guard let failure else { return }
-        if isLost { throw LostConnection(failure: failure, sentIDs: sentIDs) }
+        if isLost { throw LostConnection(failure: failure, sentIDs: sentIDs, areCreatesRecorded: areCreatesRecorded) }
         throw failure
+    }
+
+    /// Returns whether the server records creates. If not, it gets none that may have taken effect.
+    private func checkRecording(of writes: [Write], by call: GRPCClientCall) async throws -> Bool {
+        guard writes.contains(where: { $0.action == .create }) else { return true }
+        let result: Result<String?, GRPCStatus>? = await within(Self.silenceMax) {
+            do throws(GRPCStatus) { return .success(try await call.metadata("martlet-creates")) } catch {
+                return .failure(error)
+            }
+        }
+        let problem: String
+        switch result {
+        case .success(.some): return true
+        case .success(nil):
+            guard writes.contains(where: \.isDoubtful) else { return false }
+            problem = "the server is too old to repeat a create safely"
+        case .failure(let status): problem = "\(status.message) (\(status.code))"
+        case nil: problem = "the server has not responded for \(Self.silenceMax)"
+        }
+        await call.cancel()
+        await call.shutdown()
+        throw LostConnection(failure: CommandError(.unavailable, problem), sentIDs: [])
     }
 
     private static func nextMessage(of call: GRPCClientCall) async throws(GRPCStatus) -> [UInt8]? {

@@ -170,7 +170,10 @@ struct Submission {
             var asked: Duration = .zero
             var later: [Int: WriteOutcome] = [:]
             var lost: LostConnection?
-            let writes = waiting.map { Cluster.Write(id: $0, manifest: manifests[$0], action: settings.action) }
+            let writes = waiting.map {
+                Cluster.Write(
+                    id: $0, manifest: manifests[$0], action: settings.action, isDoubtful: doubtful.contains($0))
+            }
             do {
                 try await write(writes) { outcomes in
                     let isPostponed: Bool = settings.isAtomic && outcomes.contains(where: isTemporary)
@@ -186,10 +189,13 @@ struct Submission {
                     }
                 }
             } catch let error as LostConnection { lost = error }
-            let left: [Int] = waiting.filter { results[$0] == .unsent }
             if let lost, !settings.isDryRun {
-                doubtful.formUnion(lost.sentIDs.filter { results[$0] == .unsent && later[$0] == nil })
+                for id in lost.sentIDs where results[id] == .unsent && later[id] == nil {
+                    doubtful.insert(id)
+                    if !lost.areCreatesRecorded { results[id] = .unknown("\(lost.failure)") }
+                }
             }
+            let left: [Int] = waiting.filter { results[$0] == .unsent }
             guard !left.isEmpty else { return }
             if left.count < waiting.count || deadline == nil {
                 deadline = .now + Self.retryDurationMax

@@ -18,7 +18,7 @@ public struct ObjectRequest: Sendable {
     public var body: [UInt8] = []
     /// Whether a patch whose media type says JSON is written in YAML.
     public var isPatchInYAML: Bool = false
-    public var requestID: RequestID?
+    package var requestID: RequestID?
     /// Whether it waits while its user has too many unread responses.
     public var waitsForMemory: Bool = false
     /// Returns when the request, which has its seats, may be executed. The result is paused and released with them.

@@ -13,11 +13,15 @@ struct Batch: Sendable {
     var fieldManager = ""
     var fieldValidation = ""
     var isDryRun = false
+    /// Empty if the operations belong to no run.
+    var runID = ""
+    var isRunTemporary = false
+    var deliveryID = ""
 
     var sharedTexts: [String] {
         [
             defaults.apiVersion, defaults.resource, defaults.namespace, defaults.subresource, fieldManager,
-            fieldValidation,
+            fieldValidation, runID, deliveryID,
         ]
     }
 
@@ -40,6 +44,9 @@ struct Batch: Sendable {
             case 8: fieldManager = try reader.text(field)
             case 9: fieldValidation = try reader.text(field)
             case 10: isDryRun = try reader.flag(field)
+            case 11: runID = try reader.text(field)
+            case 12: isRunTemporary = try reader.flag(field)
+            case 13: deliveryID = try reader.text(field)
             default: break
             }
         }

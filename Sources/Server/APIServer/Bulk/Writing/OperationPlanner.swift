@@ -34,7 +34,6 @@ struct PlannedOperation: Sendable {
     }
 
     mutating func prepareRepetition(_ attempts: Repetition) {
-        request.requestID?.isNew = false
         if attempts.mayHaveTakenEffect, let repeatedBody { request.body = repeatedBody }
     }
 
@@ -66,13 +65,13 @@ struct OperationPlanner: Sendable {
     private let lookup: Lookup
     /// The parameters of every write of the batch.
     private let parameters: [(name: String, value: String)]
-    /// Begins the request IDs that the service chooses.
-    private let batchName: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
+    private let requestIDs: RequestIDs
 
     init(_ batch: Batch, from sender: RequestSender, lookup: @escaping Lookup) {
         self.batch = batch
         self.sender = sender
         self.lookup = lookup
+        requestIDs = RequestIDs(of: batch)
         parameters =
             [
                 (name: "fieldManager", value: batch.fieldManager),
@@ -87,11 +86,12 @@ struct OperationPlanner: Sendable {
         switch operation.action {
         case .create(let object, let requestID):
             var planned = try plan("create", operation.target, object)
-            planned.request.requestID =
-                requestID.isEmpty ? RequestID("\(batchName)/\(index)", isNew: true) : RequestID(requestID)
             // Evictions and bindings create no object that a repetition could find.
             let isStored: Bool = planned.request.target.subresource == nil
-            return finished(planned, isStored ? .idempotent : .never, isRepeatableByClient: !requestID.isEmpty)
+            if isStored { planned.request.requestID = requestIDs.id(of: operation, at: index, given: requestID) }
+            return finished(
+                planned, isStored ? .idempotent : .never,
+                isRepeatableByClient: !requestID.isEmpty || !batch.runID.isEmpty)
         case .update(let object): return finished(try plan("update", operation.target, object), .idempotent)
         case .apply(let object, let isForced):
             var planned = try plan("patch", operation.target, object)

@@ -1,4 +1,5 @@
 import APIErrors
+import Registry
 
 /// What happens if an operation is executed again after it has taken effect.
 enum Repeatability: Equatable, Sendable {
@@ -58,6 +59,7 @@ struct Repetition: Sendable {
     ///   - mayWait: Whether there is time for another attempt. Is only called after an interruption.
     mutating func verdict(after error: APIError?, mayWait: () -> Bool) -> Verdict {
         guard let error else { return .asResponded }
+        if error == .usedRequestID { return .unknown(error) }
         // Only another attempt can tell what an earlier one has done.
         guard error.isStoreInterruption || mayHaveTakenEffect && error.trigger == .flowControl else {
             return verdict(afterRejection: error)

@@ -137,18 +137,6 @@ public struct ListParameters: Sendable {
     public init() {}
 }
 
-/// Identifies a create that the client may repeat.
-public struct RequestID: Sendable {
-    public let text: String
-    /// Whether no earlier request can have had this ID, so that there is no object to look for.
-    public var isNew: Bool
-
-    public init(_ text: String, isNew: Bool = false) {
-        self.text = text
-        self.isNew = isNew
-    }
-}
-
 /// The options that a client gives to a write.
 public struct WriteParameters: Sendable {
     public enum FieldValidation: String, Sendable { case ignore = "Ignore", warn = "Warn", strict = "Strict" }

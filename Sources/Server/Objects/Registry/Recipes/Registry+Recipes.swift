@@ -28,45 +28,21 @@ extension Registry {
     private func follow(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) async throws(APIError)
         -> Outcome?
     {
-        let choices: ServerChoices = choose(recipe, write, operation)
+        let (choices, identity) = choose(recipe, write, operation)
         var variables: Variables = write.variables
         choices.add(to: &variables)
         let bytes: [UInt8] = recipe.stored.filled(with: variables)
         guard bytes.count <= EtcdSize.surelyFittingBytesMax else { return nil }
-        let name: String = bytes.metadataText(Self.nameField)
-        let mayBeRepeated: Bool = operation.write.requestID?.isNew == false
-        if mayBeRepeated, try find(operation, name: name) != nil { return nil }
-        if mayBeRepeated, recipe.steps.generatesName, let seed = choices.randoms.last {
-            let names: [String] = RepeatedCreate.names(prefix: bytes.metadataText(Self.prefixField), seed: seed)
-            if try created(choices.uid, among: Array(names.dropFirst()), operation) != nil { return nil }
-        }
         var object: EncodedObject = EncodedObject(type: operation.type, bytes: bytes, revision: .none)
         object.isCanonical = true
         #if DEBUG
             await Budget.suspended { await compare(object, withGeneralPath: write, operation, choices) }
         #endif
-        let key: [UInt8] = key(operation, name: name)
-        let namespace: Container? = try openNamespace(of: operation)
-        if let namespace, operation.isAuthorized(before: namespace.revision) { return nil }
-        guard namespace != nil || requiredNamespace(of: operation) == nil,
-            var companions = try await admit(object, recipe.steps, operation)
-        else { return nil }
-        if let namespace { companions.containers = [namespace] }
-        if operation.wantsJSON { object.json = SharedJSON() }
-        let result: ObjectStorage.WriteResult
-        do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
-            guard case .conflict = error else { throw APIError(store: error) }
-            guard !recipe.steps.generatesName, !mayBeRepeated else { return nil }
-            throw try alreadyExists(operation, name)
-        }
-        switch result {
-        case .isOvertaken:
-            try await confirmNewest()
-            _ = try await containers(ofNew: name, admittedTo: namespace, operation)
-            return nil
-        case .exceedsQuota(let why):
-            throw APIError.forbidden(operation.qualified, name, because: why).triggered(by: .quota)
-        case .written(let revision): object.revision = revision
+        do throws(APIError) {
+            guard try await store(&object, uid: choices.uid, recipe.steps, operation) else { return nil }
+        } catch {
+            guard let identity else { throw error }
+            return try earlierOutcome(of: identity, inPlaceOf: error, operation)
         }
         if let json = recipe.json, !AtomicBatch.isPending(object.revision) {
             variables.append("\(object.revision.number)", .version)
@@ -75,24 +51,61 @@ extension Registry {
         return .object(object, status: 201)
     }
 
+    /// Returns false if the create has to take the general path.
+    private func store(
+        _ object: inout EncodedObject, uid: String, _ steps: RecipeRecorder.Steps, _ operation: Operation
+    )
+        async throws(APIError) -> Bool
+    {
+        let name: String = object.bytes.metadataText(Self.nameField)
+        let mark: RequestMark? = try newMark(uid: uid, name: name, operation)
+        let key: [UInt8] = key(operation, name: name)
+        let namespace: Container? = try openNamespace(of: operation)
+        if let namespace, operation.isAuthorized(before: namespace.revision) { return false }
+        guard namespace != nil || requiredNamespace(of: operation) == nil,
+            var companions = try await admit(object, steps, operation)
+        else { return false }
+        companions.mark = mark
+        if let namespace { companions.containers = [namespace] }
+        if operation.wantsJSON { object.json = SharedJSON() }
+        let result: ObjectStorage.WriteResult
+        do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
+            guard case .conflict = error else { throw APIError(store: error) }
+            guard !steps.generatesName else { return false }
+            throw try alreadyExists(operation, name)
+        }
+        switch result {
+        case .isOvertaken:
+            try await confirmNewest()
+            _ = try await containers(ofNew: name, admittedTo: namespace, operation)
+            return false
+        case .exceedsQuota(let why):
+            throw APIError.forbidden(operation.qualified, name, because: why).triggered(by: .quota)
+        case .written(let revision): object.revision = revision
+        }
+        return true
+    }
+
     /// The numbers of `name` and `generateName` in the metadata.
     private static let nameField: Int = 1
     private static let prefixField: Int = 2
 
     /// Returns random choices for a new object, or those that follow from the request's ID.
-    private func choose(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) -> ServerChoices {
+    private func choose(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) -> (
+        ServerChoices, RepeatedCreate?
+    ) {
         var choices: ServerChoices = ServerChoices(uid: environment.makeUID())
         for _ in 0..<recipe.steps.randomCount { choices.randoms.append(environment.random()) }
-        guard let id = operation.write.requestID else { return choices }
+        guard let id = operation.write.requestID else { return (choices, nil) }
         var variables: Variables = write.variables
         choices.add(to: &variables)
         let sample: [UInt8] = recipe.stored.filled(with: variables)
         let identity: RepeatedCreate = RepeatedCreate(
             id, name: recipe.steps.generatesName ? "" : sample.metadataText(Self.nameField),
-            prefix: sample.metadataText(Self.prefixField), operation, environment)
+            prefix: sample.metadataText(Self.prefixField), randomUID: choices.uid, operation)
         choices.uid = identity.uid
         if recipe.steps.generatesName { choices.randoms = choices.randoms.dropLast() + [identity.seed] }
-        return choices
+        return (choices, identity)
     }
 
     /// Takes the steps that no recipe can replace, and returns what to store with the object.

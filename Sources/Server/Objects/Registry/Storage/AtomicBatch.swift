@@ -291,6 +291,7 @@ extension AtomicBatch {
             state.transaction.merges += companions.usage
             state.entries[key] = Written(value: value, revision: value == nil ? .none : revision)
             state.entries.merge(quotas) { $1 }
+            if let mark = companions.mark { state.entries[mark.key] = Written(value: mark.value, revision: revision) }
             return .written(revision)
         }
     }

@@ -192,8 +192,9 @@ extension ObjectStorage {
         var usage: [Merge] = []
         /// Conditions of a create.
         var containers: [Container] = []
+        var mark: RequestMark?
 
-        var isEmpty: Bool { claims.isEmpty && released.isEmpty && usage.isEmpty && containers.isEmpty }
+        var isEmpty: Bool { claims.isEmpty && released.isEmpty && usage.isEmpty && containers.isEmpty && mark == nil }
 
         /// Adds the writes that follow that of the object.
         func addFollowing(to transaction: inout Transaction) {
@@ -201,13 +202,14 @@ extension ObjectStorage {
             for (key, value) in addresses {
                 transaction.success.append(value.map { .put(key: key, value: $0) } ?? .delete(.key(key)))
             }
+            mark?.add(to: &transaction)
         }
     }
 
     /// The outcome of a write that depends on more than the object's revision.
     enum WriteResult {
         case written(Revision)
-        /// Another member has claimed one of the values, or a container has changed. The caller reads both again.
+        /// Another member has claimed one of the values, or a container or the mark has changed. The caller reads them again.
         case isOvertaken
         /// A quota refuses the object, with Kubernetes' message.
         case exceedsQuota(String)

@@ -1,0 +1,52 @@
+import Registry
+
+/// Gives each create of a batch the ID by which its repetitions are recognized.
+struct RequestIDs: Sendable {
+    /// The ID of the batch's run and a slash. Without a run, the service invents one for its own repetitions.
+    private let prefix: String
+    private let hasRun: Bool
+    private let run: RequestSeries
+    private let others: RequestSeries = RequestSeries(.ids)
+    /// Nil unless rejections are recorded.
+    private var rejections: RequestSeries?
+    /// The creates of a run in an atomic batch have one mark, which saves room in the transaction. It has the index of the
+    /// first one. The last one writes it, so that all objects exist at its revision.
+    private var shared: (index: UInt64, lastPosition: Int)?
+
+    init(of batch: Batch) {
+        hasRun = !batch.runID.isEmpty
+        let runID: String = hasRun ? batch.runID : "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
+        prefix = runID + "/"
+        run = RequestSeries(hasRun && !batch.isRunTemporary ? .run : .temporaryRun, runID: runID)
+        if !batch.deliveryID.isEmpty, !batch.isAtomic, !batch.isDryRun {
+            rejections = RequestSeries(.temporaryRun, runID: "\0" + batch.deliveryID)
+        }
+        guard batch.isAtomic else { return }
+        for (position, operation) in batch.operations.enumerated() {
+            guard case .create(_, let given) = operation.action,
+                operation.target.subresource.isEmpty && batch.defaults.subresource.isEmpty,
+                let (_, index) = place(of: operation, at: position, given: given)
+            else { continue }
+            shared = (shared?.index ?? index, position)
+        }
+    }
+
+    /// - Parameter given: The create's `request_id`.
+    func id(of operation: BulkOperation, at position: Int, given: String) -> RequestID {
+        var id: RequestID = RequestID(given, in: others)
+        if let (text, index) = place(of: operation, at: position, given: given) {
+            let sharesMark: Bool = shared != nil && shared?.lastPosition != position
+            id = RequestID(text, in: run, index: shared?.index ?? index, sharesMark: sharesMark)
+        }
+        id.rejection = rejections.map { ($0, operation.id) }
+        return id
+    }
+
+    /// Returns nil for a create with an ID of its own.
+    private func place(of operation: BulkOperation, at position: Int, given: String) -> (text: String, index: UInt64)? {
+        guard hasRun || given.isEmpty else { return nil }
+        let index: UInt64 = hasRun ? operation.id : UInt64(position)
+        let text: String = prefix + String(index)
+        return given.isEmpty || given == text ? (text, index) : nil
+    }
+}

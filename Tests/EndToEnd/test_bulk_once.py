@@ -1,0 +1,96 @@
+"""A create takes effect at most once, and owner references within an atomic batch."""
+import json
+import subprocess
+
+import pytest
+
+import bulk_service
+from bulk_service import bulk as bulk
+from etcd import serve
+from plane import API_ONLY, BIN, ControlPlane
+from waiting import eventually
+
+POD = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "task"}]}
+
+
+def manifest(kind, name, **metadata):
+    fields = {"apiVersion": "batch/v1", "spec": {"template": {"spec": POD}}} if kind == "Job" else {"apiVersion": "v1"}
+    return json.dumps({"kind": kind, "metadata": {"name": name, **metadata}, **fields}).encode()
+
+
+def write(bulk, plane, operations, **fields):
+    numbered = [bulk.Operation(id=number, **one) for number, one in enumerate(operations)]
+    with bulk_service.connect(plane) as channel:
+        return bulk.Stub(channel).WriteOnce(bulk_service.batch(bulk, numbered, field_manager="test", **fields)).outcomes
+
+
+def codes(outcomes):
+    return [outcome.code for outcome in outcomes]
+
+
+def creates(count, has_ids=False):
+    return [{"create": {"object": manifest("ConfigMap", f"map-{number}"), "request_id": f"task-{number}" * has_ids}}
+            for number in range(count)]
+
+
+def deletes(bulk, count):
+    return [{"target": bulk_service.target(bulk, f"map-{number}"), "delete": {}} for number in range(count)]
+
+
+@pytest.mark.parametrize("form", ["run", "atomic run", "request IDs", "atomic request IDs"])
+@pytest.mark.parametrize("backend", ["log", "etcd"])
+def test_deleted_objects_are_not_created_again_after_a_restart(bulk, tmp_path, etcd, backend, form):
+    plane = serve(tmp_path / "a", etcd(), *API_ONLY) if backend == "etcd" else ControlPlane(tmp_path, *API_ONLY).start()
+    fields = {"atomic": "atomic" in form, "run_id": "run" * ("run" in form)}
+    operations = creates(5, has_ids="IDs" in form)
+    first = write(bulk, plane, operations, **fields)
+    assert codes(first) + codes(write(bulk, plane, deletes(bulk, 3))) == [201] * 5 + [200] * 3
+    plane.kill()
+    plane.start()
+    again = write(bulk, plane, operations, **fields)
+    assert [(one.code, one.uid) for one in again] == [(200, one.uid) for one in first]
+    assert len(plane.get("/api/v1/namespaces/default/configmaps?fieldSelector=metadata.name=map-0")["items"]) == 0
+
+
+def test_a_compacted_run_is_one_key_on_etcd_and_its_unsent_operations_still_run(bulk, tmp_path, etcd):
+    store = etcd()
+    plane = serve(tmp_path / "a", store, *API_ONLY, "--etcd-compaction-interval", "1s")
+    assert codes(write(bulk, plane, creates(150), run_id="run")) == [201] * 150
+    assert codes(write(bulk, plane, deletes(bulk, 2))) == [200] * 2
+    eventually(lambda: len(store.keys("/registry/martlet/requests/")) == 1)
+    resumed = write(bulk, plane, creates(152), run_id="run")
+    assert codes(resumed) == [504] * 2 + [200] * 148 + [201] * 2
+    assert resumed[0].effect == bulk.EFFECT_UNKNOWN and not resumed[0].retry_after_seconds
+
+
+def test_an_atomic_batch_whose_objects_are_long_gone_is_unknown_as_a_whole(bulk, tmp_path):
+    plane = ControlPlane(tmp_path, *API_ONLY).start()
+    assert codes(write(bulk, plane, creates(3), run_id="run", atomic=True)) == [201] * 3
+    write(bulk, plane, deletes(bulk, 2))
+    subprocess.run([BIN / "martlet", "store", "compact", "--kubeconfig", plane.kubeconfig], check=True)
+    outcomes = write(bulk, plane, creates(3), run_id="run", atomic=True)
+    assert [one.effect for one in outcomes] == [bulk.EFFECT_UNKNOWN] * 3
+
+
+def test_an_owner_reference_names_an_earlier_object_of_an_atomic_batch(bulk, tmp_path):
+    plane = ControlPlane(tmp_path, *API_ONLY).start()
+
+    def pair(name, first="create", second="create", **reference):
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name} | reference
+        return [{first: {"object": manifest("Job", name)}},
+                {second: {"object": manifest("Secret", name, ownerReferences=[owner])}}]
+
+    for first in ["create", "apply"]:
+        for second in ["create", "apply"]:
+            name = f"{first}-{second}"
+            assert codes(write(bulk, plane, pair(name, first, second), atomic=True, dry_run=True)) == [201, 201]
+            job, secret = write(bulk, plane, pair(name, first, second), atomic=True, run_id=name)
+            stored = plane.get(f"/api/v1/namespaces/default/secrets/{name}")["metadata"]
+            assert [owner["uid"] for owner in stored["ownerReferences"]] == [job.uid], secret
+            assert job.uid in json.dumps(stored["managedFields"])
+            assert codes(write(bulk, plane, pair(name, first, second), atomic=True, run_id=name)) == [200, 200]
+    for reference in [{"kind": "CronJob"}, {"apiVersion": "example.com/v1"}]:
+        assert codes(write(bulk, plane, pair("other", **reference), atomic=True)) == [424, 422]
+    assert codes(write(bulk, plane, pair("later")[::-1], atomic=True)) == [422, 424]
+    assert codes(write(bulk, plane, pair("create-create")[1:], atomic=True)) == [422]
+    assert codes(write(bulk, plane, pair("separate"))) == [201, 422]
