@@ -73,7 +73,8 @@ struct PlannerTests {
     private static func show(_ planned: PlannedOperation) -> String {
         let target = planned.request.target
         let path = [target.group, target.version, target.namespace, target.resource, target.name, target.subresource]
-        let key = planned.dependence.key.map { "\($0.resource)/\($0.namespace)/\($0.name)" } ?? "none"
+        let object = planned.object
+        let key = object.name.isEmpty ? "none" : "\(object.resource)/\(object.namespace)/\(object.name)"
         return "\(target.verb) \(path.map { $0 ?? "-" }.joined(separator: " ")) key \(key)"
     }
 

@@ -1,5 +1,6 @@
 import CaseFiles
 import Registry
+import SeededRandomness
 import Testing
 @testable import Bulk
 
@@ -56,31 +57,27 @@ struct RunningOperationsTests {
 struct ScheduleTests {
     /// The commands of a script:
     ///
-    ///     batch OBJECT... [after-all] [atomic] [bytes=N]   a batch, of pods, with `-` for a name that is not known, and
-    ///                                             `limits` for a LimitRange
+    ///     batch OBJECT... [after-all] [bytes=N]   a batch. See ``dependence(_:)`` for its objects
     ///     done BATCH.INDEX                        an operation is finished
     ///     sent BATCH                              the client has the result of a batch
     @Test(arguments: try Case.load("schedule"))
     func follows(_ example: Case) throws {
         var limits = OperationSchedule.Limits()
         (limits.runningMax, limits.unansweredMax, limits.unansweredBytesMax) = (3, 5, 100)
-        var schedule = OperationSchedule(limits)
+        limits.overlappingMin = 3
+        limits.inTurnMax = 4
+        var schedule = OperationSchedule(limits, overlap: Self.overlap)
         var output: [String] = []
         var count = 0
         show(schedule.begin(), &output)
         for line in example.script {
             switch line.verb {
             case "batch":
-                let operations = line.words.dropFirst().filter { $0 != "after-all" && $0 != "atomic" }.map { word in
-                    let resource = word == "limits" ? "limitranges" : "pods"
-                    return OperationSchedule.Dependence(
-                        word == "-" ? nil : ObjectKey(group: "", resource: resource, namespace: "a", name: word),
-                        OrderPlace(Prerequisite(group: "", resource: resource), namespace: "a", isAddition: true))
-                }
+                let operations = line.words.dropFirst().filter { $0 != "after-all" }.map(Self.dependence)
                 show(
                     schedule.receive(
                         batch: count, operations: operations, bytes: line.int("bytes") ?? 1,
-                        waitsForAllBefore: line.says("after-all"), isAtomic: line.says("atomic")),
+                        waitsForAllBefore: line.says("after-all")),
                     &output)
                 count += 1
             case "done":
@@ -93,10 +90,75 @@ struct ScheduleTests {
         #expect(output == example.expected)
     }
 
+    @Test("overlap only with their neighbors of one resource, however they finish", arguments: Seeds.each(1...40))
+    func anyTiming(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        var limits = OperationSchedule.Limits()
+        limits.overlappingMin = 3
+        var schedule = OperationSchedule(limits, overlap: Self.overlap)
+        var unfinished: [(position: OperationSchedule.Position, word: String)] = []
+        // Each task executes its operations in turn.
+        var tasks: [[OperationSchedule.Position]] = []
+        func begin(_ position: OperationSchedule.Position?) {
+            guard let own = unfinished.first(where: { $0.position == position })?.word else { return }
+            for (_, word) in unfinished.prefix(while: { $0.position != position }) {
+                #expect(word.first == own.first && own != "*")
+                // A later operation may pass one that waits for its object, but none on its own object.
+                #expect(word != own && own.first != "p")
+            }
+        }
+        func start(_ actions: [OperationSchedule.Action]) {
+            for action in actions {
+                switch action {
+                case .run(let position): tasks.append([position])
+                case .runInTurn(let positions): tasks.append(positions)
+                case .answer, .read: continue
+                }
+                begin(tasks.last?.first)
+            }
+        }
+        var count = 0
+        while count < 30 || !tasks.isEmpty {
+            guard count < 30, tasks.isEmpty || random.chance(permille: 200) else {
+                var task = tasks.remove(at: random.below(tasks.count))
+                let position = task.removeFirst()
+                unfinished.removeAll { $0.position == position }
+                if !task.isEmpty { tasks.append(task) }
+                begin(task.first)
+                start(schedule.finish(position))
+                continue
+            }
+            let words: [String] = (0...random.below(3)).flatMap { _ in
+                let kind = random.pick(["jobs", "jobs", "secrets", "parameters", "*"])
+                return (0...random.below(5)).map { _ in kind == "*" ? kind : "\(kind)/a/\(random.below(4))" }
+            }
+            unfinished += words.enumerated().map { (.init(batch: count, index: $0), $1) }
+            start(schedule.receive(batch: count, operations: words.map(Self.dependence), bytes: 1))
+            count += 1
+        }
+        #expect(unfinished.isEmpty)
+    }
+
+    /// The name of a pod, `-` if it is not known; RESOURCE/NAMESPACE/NAME; `*` for an atomic batch; or `!` for an operation
+    /// that is not executed.
+    private static func dependence(_ word: String) -> OperationSchedule.Dependence? {
+        guard word != "!" else { return nil }
+        guard word != "*" else { return .everything }
+        let parts: [String] = word.split(separator: "/").map(String.init)
+        let full: [String] = parts.count == 3 ? parts : ["pods", "a", word == "-" ? "" : word]
+        return .object(ObjectKey(group: "", resource: full[0], namespace: full[1], name: full[2]))
+    }
+
+    private static func overlap(_ object: ObjectKey) -> Overlap {
+        ["limits": .differentNamespaces, "parameters": .never][object.resource] ?? .differentObjects
+    }
+
     private func show(_ actions: [OperationSchedule.Action], _ output: inout [String]) {
         let words = actions.map { action in
             switch action {
             case .run(let position): "run \(position.batch).\(position.index)"
+            case .runInTurn(let positions):
+                "in turn " + positions.map { "\($0.batch).\($0.index)" }.joined(separator: " ")
             case .answer(let batch): "answer \(batch)"
             case .read: "read"
             }

@@ -19,6 +19,10 @@ RBAC = "rbac.authorization.k8s.io/v1"
 DEFINITIONS = "customresourcedefinitions"
 VERSIONS = {
     "leases": "coordination.k8s.io/v1",
+    "jobs": "batch/v1",
+    "priorityclasses": "scheduling.k8s.io/v1",
+    "validatingadmissionpolicies": "admissionregistration.k8s.io/v1",
+    "validatingadmissionpolicybindings": "admissionregistration.k8s.io/v1",
     "trees": "example.com/v1",
     "oaks": "example.com/v1",
     "elms": "example.com/v1",

@@ -39,19 +39,19 @@ struct SubmissionTests {
     }
 
     @Test(
-        "sends no prerequisite together with what depends on it",
-        arguments: try OrderCase.all().filter { $0.isOfKind && $0.writes[0].verb == "create" })
-    func prerequisites(_ example: OrderCase) async throws {
-        let text = example.writes.map {
-            "{apiVersion: \($0.apiVersion), kind: \($0.kind), metadata: {namespace: \($0.namespace), name: n\($0.name)}}"
-        }.joined(separator: "\n---\n")
-        let rounds = try await rounds(of: text)
-        let (kind, prerequisite, pod) = (example.writes[2].kind, rounds[3], rounds[4])
-        if example.rounds[3] < example.rounds[4] || kind == "ConfigMap" {
-            #expect(prerequisite < pod)
-        } else {
-            #expect(prerequisite == pod)
+        "sends what admission looks up before what depends on it",
+        arguments: [
+            ("v1", "Namespace"), ("v1", "Node"), ("v1", "ServiceAccount"), ("v1", "LimitRange"), ("v1", "ConfigMap"),
+            ("v1", "ResourceQuota"), ("node.k8s.io/v1", "RuntimeClass"),
+            ("rbac.authorization.k8s.io/v1", "RoleBinding"),
+            ("scheduling.k8s.io/v1", "PriorityClass"), ("storage.k8s.io/v1", "StorageClass"),
+            ("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy"),
+        ])
+    func prerequisites(apiVersion: String, kind: String) async throws {
+        let text = [(apiVersion, kind), ("v1", "Pod"), ("batch/v1", "Job")].map {
+            "{apiVersion: \($0), kind: \($1), metadata: {name: new}}"
         }
+        #expect(try await rounds(of: text.joined(separator: "\n---\n")) == [1, 2, 2])
     }
 
     private static func webhook(service: String = "running", for resource: String, metadata: String = "") -> String {

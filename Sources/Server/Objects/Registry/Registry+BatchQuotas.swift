@@ -10,11 +10,27 @@ import Wire
 extension Registry {
     /// Returns when each quota's status has the limits of its spec, or after ``Environment/quotaWaitMax``.
     package func waitForQuotas(in namespace: String) async {
+        await waitForController { quotas.current(in: namespace).contains { $0.spec.hard != $0.status.hard } }
+    }
+
+    /// Returns when a CRD is served or its names are rejected, or after ``Environment/quotaWaitMax``.
+    package func waitForDefinition(_ name: String) async {
+        await waitForController {
+            // The operations on its objects report a CRD that cannot be read.
+            let found: ApiextensionsV1.CustomResourceDefinition? = try? find(namespace: nil, name: name)
+            guard let found else { return false }
+            let conditions = found.status.conditions
+            guard conditions.isTrue("Established") else {
+                return conditions.isEmpty || conditions.isTrue("NamesAccepted")
+            }
+            return hub.progress.offered.number < Int64(found.metadata.resourceVersion) ?? 0
+        }
+    }
+
+    private func waitForController(while isPending: () -> Bool) async {
         let end: ContinuousClock.Instant = .now + environment.quotaWaitMax
         var pause: Duration = .milliseconds(1)
-        while ContinuousClock.now < end,
-            quotas.current(in: namespace).contains(where: { $0.spec.hard != $0.status.hard })
-        {
+        while ContinuousClock.now < end, isPending() {
             // The client has abandoned the call.
             do { try await environment.sleep(pause) } catch { return }
             pause = min(pause * 2, .milliseconds(50))

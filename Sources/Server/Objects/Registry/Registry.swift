@@ -259,6 +259,7 @@ public final class Registry: Sendable {
     func header(_ type: MessageType, at key: [UInt8]) throws(APIError) -> (value: ObjectHeader, revision: Revision)? {
         let entry: ObjectStorage.Entry?
         do throws(StoreError) {
+            try PendingWrites.check(reading: key)
             if case .store(let store) = storage, let known = summaries.headers.last(at: key),
                 try store.uncheckedHead(of: key)?.revision == known.revision
             {

@@ -1,5 +1,4 @@
 import Manifests
-import Registry
 
 /// Objects are created in this order.
 enum CreationOrder: Comparable, Hashable {
@@ -15,6 +14,14 @@ enum CreationOrder: Comparable, Hashable {
     /// What sends requests to a Service, which may not have its pods yet.
     case extensions
 
+    /// Files have no order, and on Kubernetes the objects of a stage are sent concurrently.
+    private static let lookedUp: [String] = [
+        "Node", "ServiceAccount", "RuntimeClass.node.k8s.io", "Workload.scheduling.k8s.io",
+        "ClusterRole.rbac.authorization.k8s.io", "ClusterRoleBinding.rbac.authorization.k8s.io",
+        "Role.rbac.authorization.k8s.io", "RoleBinding.rbac.authorization.k8s.io", "LimitRange",
+        "IngressClass.networking.k8s.io", "PriorityClass.scheduling.k8s.io", "StorageClass.storage.k8s.io",
+    ]
+
     init(of identity: ObjectIdentity) {
         self =
             switch identity.qualifiedKind {
@@ -27,9 +34,7 @@ enum CreationOrder: Comparable, Hashable {
                 .extensions
             case "ResourceQuota": .others
             case _ where identity.group == "admissionregistration.k8s.io": .others
-            default:
-                Prerequisite.all.firstIndex { $0.kind == identity.kind && $0.group == identity.group }
-                    .map { .prerequisites(rank: $0) } ?? .others
+            default: Self.lookedUp.firstIndex(of: identity.qualifiedKind).map { .prerequisites(rank: $0) } ?? .others
             }
     }
 }

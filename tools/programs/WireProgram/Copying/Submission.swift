@@ -3,7 +3,6 @@ import CommandSupport
 import Manifests
 import OfflineValidation
 import Posix
-import Registry
 import Wire
 
 /// Sends objects to a cluster in the order of their dependencies, and keeps what became of each.
@@ -117,25 +116,17 @@ struct Submission {
         }
     }
 
-    /// Divides objects so that none is sent together with a quota, a policy or another rule that concerns it.
+    /// Divides objects so that no other kind is sent together with a quota, a policy or a webhook configuration.
     private func steps(of indices: [Int]) -> [[Int]] {
-        func place(_ index: Int) -> OrderPlace {
+        func rule(_ index: Int) -> String? {
             let identity: ObjectIdentity = manifests[index].identity
-            return OrderPlace(
-                Prerequisite(group: identity.group, kind: identity.kind),
-                namespace: settings.namespace(of: manifests[index]), isAddition: false)
+            let isRule = identity.qualifiedKind == "ResourceQuota" || identity.group == "admissionregistration.k8s.io"
+            return isRule ? identity.kind : nil
         }
-        var order = PrerequisiteOrder()
-        var awaitedCounts: [Int: Int] = [:]
-        for index in indices { awaitedCounts[index] = order.add(index, at: place(index)) }
         var steps: [[Int]] = []
-        var ready = indices.filter { awaitedCounts[$0] == 0 }
-        while !ready.isEmpty {
-            steps.append(ready.sorted())
-            for released in exchange(&ready, with: []).flatMap({ order.finish(at: place($0)) }) {
-                awaitedCounts[released]? -= 1
-                if awaitedCounts[released] == 0 { ready.append(released) }
-            }
+        for index in indices {
+            if steps.last?.last.map({ rule($0) == rule(index) }) != true { steps.append([]) }
+            steps[steps.count - 1].append(index)
         }
         return steps
     }

@@ -51,6 +51,30 @@ extension APIServer {
         registry.store(requests.map(\.deferral.write), completion: completion)
     }
 
+    /// Stores the writes of requests that have begun with the same ``PendingWrites/current``, all or none.
+    package func store(_ pending: PendingWrites) async -> [DeferredWrite.Result] { await registry.store(pending) }
+
+    /// Executes an operation with the result that it has after the pending writes.
+    func executeInOrder(
+        _ operation: Operation, by handler: OperationHandler, _ record: AuditRecord?
+    ) async throws(APIError) -> Outcome {
+        guard let pending = PendingWrites.current, !pending.isEmpty else {
+            return try await execute(operation, by: handler, record)
+        }
+        if let deferred = operation.deferred {
+            let outcome: Outcome? = try await pending.runAhead { () async throws(APIError) in
+                defer { record?.record(patchOf: operation) }
+                return try await execute(operation, by: handler, nil)
+            }
+            if var outcome {
+                if !deferred.isTaken { await record?.record(&outcome, of: operation) }
+                return outcome
+            }
+        }
+        await pending.flush(pending)
+        return try await execute(operation, by: handler, record)
+    }
+
     /// Takes the steps of ``process(_:decode:)`` that follow the write.
     package func finish(_ request: WritingRequest, after written: DeferredWrite.Result) async -> ObjectResponse {
         let deferral = request.deferral
@@ -82,12 +106,18 @@ extension APIServer {
         }
     }
 
-    /// Returns when the object of a successful write applies to later writes. Only a quota needs time for that.
-    package func waitUntilEnforced(_ target: RequestTarget) async {
-        guard target.group.isEmpty, target.resource == "resourcequotas", let namespace = target.namespace else {
-            return
+    /// Returns when the object of a successful write applies to later writes. Quotas and CRDs need a controller for that.
+    package func waitUntilEnforced(_ target: RequestTarget, name: String) async {
+        guard target.subresource == nil else { return }
+        if target.resource == "resourcequotas", target.group.isEmpty, let namespace = target.namespace {
+            await registry.waitForQuotas(in: namespace)
+        } else if target.resource == "customresourcedefinitions", target.group == "apiextensions.k8s.io" {
+            await registry.waitForDefinition(name)
         }
-        await registry.waitForQuotas(in: namespace)
+    }
+
+    package func overlap(group: String, resource: String) -> Overlap {
+        registry.overlap(group: group, resource: resource)
     }
 }
 

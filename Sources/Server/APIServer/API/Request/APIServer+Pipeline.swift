@@ -47,7 +47,7 @@ extension APIServer {
                     }
                     return try await onSuitableThread(operation, isCrowded: request.isCrowded, on: request.threads) {
                         [self] (operation) async throws(APIError) in
-                        let outcome: Outcome = try await execute(operation, by: handler, record)  // 4xx, 5xx
+                        let outcome: Outcome = try await executeInOrder(operation, by: handler, record)  // 4xx, 5xx
                         try fault?(outcome)
                         return try await encode(outcome, operation)
                     }

@@ -34,7 +34,7 @@ struct BatchRunner: Sendable {
     private func run(_ events: AsyncStream<Event>) async throws(GRPCStatus) {
         var limits = OperationSchedule.Limits()
         if execution.isAnonymous { limits.runningMax = JobExecution.anonymousDenialsMax }
-        var schedule = OperationSchedule(limits)
+        var schedule = OperationSchedule(limits, overlap: execution.overlap)
         var batches: [Int: OpenBatch] = [:]
         // The batches with large outcomes.
         var large: Set<Int> = []
@@ -59,6 +59,9 @@ struct BatchRunner: Sendable {
                         continue
                     }
                     steps.append { [execution] in await execution.execute(job, at: position) }
+                case .runInTurn(let positions):
+                    let jobs = positions.compactMap { at in batches[at.batch]?.takeJob(at: at.index).map { ($0, at) } }
+                    steps.append { [execution] in await execution.execute(inTurn: jobs) }
                 case .answer(let number): answered.append(number)
                 }
             }
@@ -79,7 +82,7 @@ struct BatchRunner: Sendable {
                 batches[count] = batch
                 actions += schedule.receive(
                     batch: count, operations: batch.dependences, bytes: batch.messageBytes,
-                    waitsForAllBefore: batch.waitsForAllBefore, isAtomic: batch.isAtomic)
+                    waitsForAllBefore: batch.waitsForAllBefore)
                 count += 1
             case .ended: isEnded = true
             case .finished:

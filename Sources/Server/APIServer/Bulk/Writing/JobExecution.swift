@@ -40,21 +40,73 @@ final class JobExecution: Sendable {
 
     func takeFinished() -> [Finished] { finished.withLock { exchange(&$0, with: []) } }
 
+    func overlap(of object: ObjectKey) -> Overlap { server.overlap(group: object.group, resource: object.resource) }
+
     /// A step of ``workers``. The job is never finished if the client abandons the call before a repetition.
     func execute(_ job: OpenBatch.Job, at position: OperationSchedule.Position) async {
+        guard let (request, next) = await begin(job, at: position, as: firstRequest(of: job)) else { return }
+        workers.store(request, then: next)
+    }
+
+    /// A step of ``workers`` that executes operations one after the other, with as few syncs as their reads allow.
+    func execute(inTurn jobs: [(OpenBatch.Job, OperationSchedule.Position)]) async {
+        let afterWrites: Mutex<[OperationWorkers.StepAfterWrite]> = Mutex([])
+        let pending = PendingWrites { [self] pending in
+            await PendingWrites.$current.withValue(nil) {
+                let results: [DeferredWrite.Result] = await server.store(pending)
+                for (step, result) in zip(afterWrites.withLock { exchange(&$0, with: []) }, results) {
+                    await step(result)
+                }
+            }
+            workers.reportProgress()
+        }
+        for (job, position) in jobs where !Task.isCancelled {
+            var request: ObjectRequest = firstRequest(of: job)
+            // Operations that wait for this one would hold the turns. `pending` has a limit of its own.
+            request.turn = nil
+            if let (_, next) = await begin(job, at: position, as: request, after: pending) {
+                afterWrites.withLock { $0.append(next) }
+            } else {
+                workers.reportProgress()
+            }
+            if !pending.allowsAnother { await pending.flush(pending) }
+        }
+        await pending.flush(pending)
+    }
+
+    /// Finishes a job, or returns its request and the step that follows its write.
+    private func begin(
+        _ job: OpenBatch.Job, at position: OperationSchedule.Position, as request: ObjectRequest,
+        after pending: PendingWrites? = nil
+    ) async -> (WritingRequest, OperationWorkers.StepAfterWrite)? {
         let start = server.revision
-        guard !job.settings.isAtomic, !hasTooManyDenials else {
-            return await conclude(job, at: position, since: start, after: await attempt(job))
+        if let (index, error) = job.settings.interruption.withLock({ $0 }), index < position.index {
+            finished.withLock { $0.append((position, [(BulkOutcome(id: job.operations[0].id, error), nil)])) }
+            return nil
         }
         let first: Attempt
-        switch await server.begin(firstRequest(of: job)) {
-        case .responded(let response): first = attempt(job, response)
-        case .writing(let request):
-            return workers.store(request) { [self] written in
-                await conclude(job, at: position, since: start, after: await finish(request, of: job, after: written))
+        if job.settings.isAtomic || hasTooManyDenials {
+            first = await attempt(job)
+        } else {
+            switch await begin(request, after: pending) {
+            case .responded(let response): first = attempt(job, response)
+            case .writing(let request):
+                let next: OperationWorkers.StepAfterWrite = { [self] written in
+                    await conclude(
+                        job, at: position, since: start, after: await finish(request, of: job, after: written))
+                }
+                return (request, next)
             }
         }
+        // A repetition must not overtake earlier writes.
+        if let pending, first.error?.isStoreInterruption == true { await pending.flush(pending) }
         await conclude(job, at: position, since: start, after: first)
+        return nil
+    }
+
+    private func begin(_ request: ObjectRequest, after pending: PendingWrites?) async -> BegunRequest {
+        guard let pending else { return await server.begin(request) }
+        return await PendingWrites.$current.withValue(pending) { await server.begin(request) }
     }
 
     private var hasTooManyDenials: Bool { denialCount.load(ordering: .relaxed) >= Self.anonymousDenialsMax }
@@ -81,10 +133,21 @@ final class JobExecution: Sendable {
                 !server.isShuttingDown && !server.isCutOff && settings.deadline.hasTimeLeft()
             }
             guard case .again(let pause) = verdict else {
-                if job.hasPrerequisite, last.error == nil, !settings.isDryRun {
-                    for operation in job.operations { await server.waitUntilEnforced(operation.request.target) }
+                if last.error == nil, !settings.isDryRun {
+                    for operation in job.operations {
+                        await server.waitUntilEnforced(operation.request.target, name: operation.object.name)
+                    }
                 }
                 let outcomes = last.outcomes.map { ($0.outcome.following(verdict), $0.share) }
+                if let error = last.error, error.isStoreInterruption || error.trigger == .flowControl,
+                    outcomes[0].0.error?.details?.retryAfterSeconds ?? 0 > 0
+                {
+                    var retry: APIError = error
+                    retry.details = APIError.Details(retryAfterSeconds: 1)
+                    settings.interruption.withLock {
+                        if position.index < $0?.index ?? .max { $0 = (position.index, retry) }
+                    }
+                }
                 return finished.withLock { $0.append((position, outcomes)) }
             }
             do { try await Task.sleep(for: pause) } catch { return }

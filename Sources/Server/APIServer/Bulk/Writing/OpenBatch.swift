@@ -2,6 +2,7 @@ import API
 import APIErrors
 import GRPC
 import Registry
+import Synchronization
 
 /// A batch without its last result.
 struct OpenBatch: Sendable {
@@ -17,6 +18,8 @@ struct OpenBatch: Sendable {
         let account: CallAccount
         let user: String
         let deadline: RepetitionDeadline = RepetitionDeadline()
+        /// The first operation that its client may send again after an interruption. Later ones must not overtake it.
+        let interruption: Mutex<(index: Int, error: APIError)?> = Mutex(nil)
 
         fileprivate init(_ batch: Batch, _ account: CallAccount) {
             view = batch.view
@@ -32,14 +35,14 @@ struct OpenBatch: Sendable {
     struct Job: Sendable {
         var operations: [PlannedOperation]
         let settings: Settings
-
-        var hasPrerequisite: Bool { operations.indices.contains { operations[$0].dependence.place.isPrerequisite } }
     }
 
     let waitsForAllBefore: Bool
     let messageBytes: Int
     /// Nil for an operation that is being executed, or cannot be.
     private var operations: [PlannedOperation?] = []
+    /// Plan the operations whose kinds were unknown again, since an earlier operation may define them.
+    private var unknown: [Int: (id: UInt64, plan: @Sendable () throws(APIError) -> PlannedOperation)] = [:]
     private let id: UInt64
     private let settings: Settings
     private let memory: UserPool.Share
@@ -76,21 +79,36 @@ struct OpenBatch: Sendable {
                 return
             } catch {
                 operations.append(nil)
-                outcomes[index] = (BulkOutcome(id: operation.id, error), nil)
+                guard error.trigger == .unknownKind else {
+                    outcomes[index] = (BulkOutcome(id: operation.id, error), nil)
+                    continue
+                }
+                unknown[index] = (operation.id, { () throws(APIError) in try planner.plan(operation, at: index) })
             }
         }
     }
 
-    var isAtomic: Bool { settings.isAtomic }
-    var dependences: [OperationSchedule.Dependence?] { operations.indices.map { operations[$0]?.dependence } }
+    /// An atomic batch is executed as its first operation.
+    var dependences: [OperationSchedule.Dependence?] {
+        operations.indices.map { index in
+            guard let object = operations[index]?.object else { return unknown[index] == nil ? nil : .everything }
+            return !settings.isAtomic ? .object(object) : index == 0 ? .everything : nil
+        }
+    }
 
     /// Whether its outcomes should not wait for the rest. Operations may be waiting for their memory.
     var holdsTooMuch: Bool { outcomeBytes > Self.outcomeBytesMax || outcomeBytes > 0 && settings.account.isAtLimit }
 
     /// Returns nil if there is nothing to execute. The objects' bytes are released with the job.
     mutating func takeJob(at index: Int) -> Job? {
+        if !unknown.isEmpty, let (id, plan) = unknown.removeValue(forKey: index) {
+            do throws(APIError) {
+                operations[index] = try plan()
+                operations[index]?.id = id
+            } catch { outcomes[index] = (BulkOutcome(id: id, error), nil) }
+        }
         guard let operation = operations[index].take() else { return nil }
-        guard isAtomic else { return Job(operations: [operation], settings: settings) }
+        guard settings.isAtomic else { return Job(operations: [operation], settings: settings) }
         return Job(operations: [operation] + exchange(&operations, with: []).compactMap { $0 }, settings: settings)
     }
 

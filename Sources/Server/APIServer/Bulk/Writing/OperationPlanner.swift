@@ -23,7 +23,8 @@ struct ObjectKey: Hashable, Sendable {
 struct PlannedOperation: Sendable {
     var id: UInt64 = 0
     var request: ObjectRequest
-    let dependence: OperationSchedule.Dependence
+    /// The name is empty if the server chooses it.
+    let object: ObjectKey
     var repetition: Repetition
     /// Of a delete without preconditions. Gets the uid for its repetitions.
     var unconditional: (deletion: BulkOperation.Deletion, isDryRun: Bool)?
@@ -124,7 +125,7 @@ struct OperationPlanner: Sendable {
 
     private struct Draft {
         var request: ObjectRequest
-        var key: ObjectKey?
+        var key: ObjectKey
     }
 
     private func finished(_ draft: Draft, _ repeatability: Repeatability, isRepeatableByClient: Bool = true)
@@ -133,12 +134,7 @@ struct OperationPlanner: Sendable {
         let repetition: Repetition = Repetition(
             repeatability, isRepeatableByClient: isRepeatableByClient,
             hasSeveralWrites: draft.request.target.hasSeveralWrites, isDryRun: batch.isDryRun)
-        let target = draft.request.target
-        let place = OrderPlace(
-            target.subresource == nil ? Prerequisite(group: target.group, resource: target.resource) : nil,
-            namespace: target.namespace ?? "",
-            isAddition: target.verb == "create" || draft.request.mediaType == PatchKind.apply.rawValue)
-        return PlannedOperation(request: draft.request, dependence: .init(draft.key, place), repetition: repetition)
+        return PlannedOperation(request: draft.request, object: draft.key, repetition: repetition)
     }
 
     /// Finds the object of an operation: in its target, in the object, then in the defaults of the batch.
@@ -187,7 +183,7 @@ struct OperationPlanner: Sendable {
         if let object, let form { (request.body, request.mediaType) = (object, form.mediaType.rawValue) }
         let key = ObjectKey(
             group: request.target.group, resource: target.resource, namespace: target.namespace, name: target.name)
-        return Draft(request: request, key: target.name.isEmpty ? nil : key)
+        return Draft(request: request, key: key)
     }
 
     /// Looks up the resource, and sets its name if only the kind is known. Nil for a resource that is not served: the

@@ -2,6 +2,9 @@ import DequeModule
 import Registry
 
 /// Decides when the operations of one stream are executed and when its client may send more. Has no tasks.
+///
+/// The operations form stages, and each stage begins when the previous one is finished. A stage is a run of neighbors of
+/// one resource, which overlap, or a list that one task executes in turn.
 struct OperationSchedule {
     struct Limits: Sendable {
         /// Operations that are executed at a time.
@@ -10,6 +13,10 @@ struct OperationSchedule {
         var unansweredMax = 1_024
         /// Bytes of batches without a sent response, above which no further batch is read.
         var unansweredBytesMax = 4 * 1024 * 1024
+        /// Fewer neighbors of one resource are executed in turn with those around them, which saves a sync.
+        var overlappingMin = 16
+        /// Operations that are executed in turn, at which a stage ends.
+        var inTurnMax = 128
 
         init() {}
     }
@@ -20,17 +27,16 @@ struct OperationSchedule {
         var index: Int
     }
 
-    /// What an operation waits for.
-    struct Dependence: Sendable {
-        /// Nil if the server chooses the object's name.
-        let key: ObjectKey?
-        let place: OrderPlace
-
-        init(_ key: ObjectKey?, _ place: OrderPlace) { (self.key, self.place) = (key, place) }
+    enum Dependence: Sendable {
+        /// The name is empty if the server chooses it.
+        case object(ObjectKey)
+        /// Follows all earlier operations, and precedes all later ones.
+        case everything
     }
 
     enum Action: Equatable {
         case run(Position)
+        case runInTurn([Position])
         /// Every operation of the batch is finished.
         case answer(batch: Int)
         /// Read another batch.
@@ -38,36 +44,41 @@ struct OperationSchedule {
     }
 
     private struct OpenBatch {
-        let keys: [ObjectKey?]
-        let places: [OrderPlace?]
-        let isAtomic: Bool
-        let operationCount: Int
+        /// Nil for an operation that is not executed, or that depends on everything.
+        let objects: [ObjectKey?]
         let bytes: Int
         var unfinishedCount: Int
+    }
 
-        /// The objects of what is executed at this index: an atomic batch is executed as a whole, at index 0.
-        func keys(at index: Int) -> ArraySlice<ObjectKey?> { isAtomic ? keys[...] : keys[index...index] }
-
-        func places(at index: Int) -> ArraySlice<OrderPlace?> { isAtomic ? places[...] : places[index...index] }
+    private struct Queued {
+        let position: Position
+        /// Nil if it depends on everything.
+        let object: ObjectKey?
+        let beginsStage: Bool
     }
 
     private let limits: Limits
+    /// Is called when a stage begins, since earlier operations can change its result.
+    private let overlap: (ObjectKey) -> Overlap
     private var batches: [Int: OpenBatch] = [:]
-    /// The objects of unfinished operations, with the operations that wait for them.
+    /// The operations of later stages.
+    private var queue: Deque<Queued> = []
+    /// The first object of the current stage; nil if its operations do not overlap.
+    private var overlapping: (first: ObjectKey, overlap: Overlap)?
+    /// Of the current stage.
+    private var unfinishedCount = 0
+    /// What its unfinished operations hold, with the operations that wait for it.
     private var waiting: [ObjectKey: Deque<Position>] = [:]
-    private var order = PrerequisiteOrder()
-    /// Of operations that wait for several objects or stages of ``order``, how many these are.
-    private var awaitedCounts: [Position: Int] = [:]
     private var ready: Deque<Position> = []
     private var runningCount = 0
     private var unansweredCount = 0
     private var unansweredBytes = 0
-    private var unfinishedCount = 0
-    /// A batch that waits for all earlier ones. No other batch is read until it begins.
-    private var heldBatch: Int?
     private var isReading = false
 
-    init(_ limits: Limits = Limits()) { self.limits = limits }
+    init(_ limits: Limits = Limits(), overlap: @escaping (ObjectKey) -> Overlap) {
+        self.limits = limits
+        self.overlap = overlap
+    }
 
     /// Whether all batches have been answered.
     var isEmpty: Bool { batches.isEmpty }
@@ -77,61 +88,34 @@ struct OperationSchedule {
 
     /// Adds a batch that was read.
     ///
-    /// - Parameters:
-    ///   - operations: Nil for one that is not executed.
-    ///   - isAtomic: Whether the operations are executed together, as the one with index 0.
-    mutating func receive(
-        batch: Int, operations: [Dependence?], bytes: Int, waitsForAllBefore: Bool = false, isAtomic: Bool = false
-    ) -> [Action] {
+    /// - Parameter operations: Nil for one that is not executed.
+    mutating func receive(batch: Int, operations: [Dependence?], bytes: Int, waitsForAllBefore: Bool = false)
+        -> [Action]
+    {
         isReading = false
-        var (keys, places): ([ObjectKey?], [OrderPlace?]) = (operations.map { $0?.key }, operations.map { $0?.place })
-        if isAtomic {
-            var seen: Set<ObjectKey?> = []
-            keys = keys.filter { seen.insert($0).inserted }
-            places = places.contains { $0?.isPrerequisite == true } ? [.alone] : Array(Set(places))
+        let objects: [ObjectKey?] = operations.map { if case .object(let key)? = $0 { key } else { nil } }
+        var count: Int = 0
+        for index in operations.indices where operations[index] != nil {
+            let position = Position(batch: batch, index: index)
+            queue.append(
+                Queued(position: position, object: objects[index], beginsStage: waitsForAllBefore && count == 0))
+            count += 1
         }
-        batches[batch] = OpenBatch(
-            keys: keys, places: places, isAtomic: isAtomic, operationCount: operations.count, bytes: bytes,
-            unfinishedCount: isAtomic ? 1 : operations.count)
+        batches[batch] = OpenBatch(objects: objects, bytes: bytes, unfinishedCount: count)
         unansweredCount += operations.count
         unansweredBytes += bytes
-        guard !operations.isEmpty else { return [.answer(batch: batch)] + next() }
-        if waitsForAllBefore, unfinishedCount > 0 { heldBatch = batch } else { admit(batch) }
-        return next()
+        return (count == 0 ? [.answer(batch: batch)] : []) + next()
     }
 
     mutating func finish(_ position: Position) -> [Action] {
-        runningCount -= 1
         unfinishedCount -= 1
-        for case let key? in batches[position.batch]?.keys(at: position.index) ?? [] { release(key) }
-        for case let place? in batches[position.batch]?.places(at: position.index) ?? [] {
-            for successor in order.finish(at: place) { release(Position(number: successor)) }
+        if overlapping != nil {
+            runningCount -= 1
+            if let object = batches[position.batch]?.objects[position.index], let held = held(for: object) {
+                if let successor = waiting[held]?.popFirst() { ready.append(successor) } else { waiting[held] = nil }
+            }
         }
-        return finishInBatch(position)
-    }
-
-    private mutating func release(_ key: ObjectKey) {
-        guard let successor = waiting[key]?.popFirst() else {
-            waiting[key] = nil
-            return
-        }
-        release(successor)
-    }
-
-    private mutating func release(_ successor: Position) {
-        if let count = awaitedCounts.removeValue(forKey: successor), count > 1 {
-            awaitedCounts[successor] = count - 1
-        } else {
-            ready.append(successor)
-        }
-    }
-
-    private mutating func finishInBatch(_ position: Position) -> [Action] {
         batches[position.batch]?.unfinishedCount -= 1
-        if unfinishedCount == 0, let held = heldBatch {
-            heldBatch = nil
-            admit(held)
-        }
         let isLast = batches[position.batch]?.unfinishedCount == 0
         return (isLast ? [.answer(batch: position.batch)] : []) + next()
     }
@@ -139,49 +123,79 @@ struct OperationSchedule {
     /// Records that the response to a batch was sent.
     mutating func recordAnswer(to batch: Int) -> [Action] {
         guard let answered = batches.removeValue(forKey: batch) else { return [] }
-        unansweredCount -= answered.operationCount
+        unansweredCount -= answered.objects.count
         unansweredBytes -= answered.bytes
         return next()
     }
 
-    private mutating func admit(_ batch: Int) {
-        guard let open = batches[batch] else { return }
-        unfinishedCount += open.unfinishedCount
-        for index in 0..<open.unfinishedCount {
-            let position = Position(batch: batch, index: index)
-            var awaited = 0
-            for case let key? in open.keys(at: index) {
-                if waiting[key]?.append(position) == nil { waiting[key] = [] } else { awaited += 1 }
-            }
-            for case var place? in open.places(at: index) {
-                if awaited > 0 { place.mayGoAhead = false }
-                awaited += order.add(position.number, at: place)
-            }
-            if awaited == 0 { ready.append(position) }
-            if awaited > 1 { awaitedCounts[position] = awaited }
-        }
-    }
-
     private mutating func next() -> [Action] {
         var actions: [Action] = []
+        if unfinishedCount == 0, let first = beginStage() { actions.append(first) }
+        admitNeighbors()
         while runningCount < limits.runningMax, let position = ready.popFirst() {
             runningCount += 1
             actions.append(.run(position))
         }
-        if !isReading, heldBatch == nil, unansweredCount < limits.unansweredMax,
-            unansweredBytes < limits.unansweredBytesMax
-        {
+        if !isReading, unansweredCount < limits.unansweredMax, unansweredBytes < limits.unansweredBytesMax {
             isReading = true
             actions.append(.read)
         }
         return actions
     }
+
+    /// Returns the action of a stage whose operations do not overlap.
+    private mutating func beginStage() -> Action? {
+        overlapping = nil
+        guard let first = queue.first else { return nil }
+        guard let object = first.object else {
+            unfinishedCount = 1
+            return .run(queue.removeFirst().position)
+        }
+        unfinishedCount = inTurnCount
+        guard unfinishedCount > 0 else {
+            overlapping = (object, overlap(object))
+            return nil
+        }
+        defer { queue.removeFirst(unfinishedCount) }
+        return .runInTurn(queue.prefix(unfinishedCount).map(\.position))
+    }
+
+    /// The number of operations before the first run of neighbors that is long, or that the next batch may continue.
+    private var inTurnCount: Int {
+        var count: Int = 0
+        while count < limits.inTurnMax, let object = queue[count].object {
+            let candidates = queue[count...].prefix(limits.overlappingMin)
+            let run: Int = candidates.prefix { $0.object?.hasResource(of: object) == true }.count
+            if run == candidates.count { break }
+            count += run
+        }
+        return count
+    }
+
+    private mutating func admitNeighbors() {
+        while let first = overlapping?.first, let next = queue.first, let object = next.object,
+            object.hasResource(of: first), !next.beginsStage || unfinishedCount == 0
+        {
+            queue.removeFirst()
+            unfinishedCount += 1
+            if let held = held(for: object) {
+                if waiting[held]?.append(next.position) != nil { continue }
+                waiting[held] = []
+            }
+            ready.append(next.position)
+        }
+    }
+
+    /// Returns what an operation of the current stage has to itself while it runs.
+    private func held(for object: ObjectKey) -> ObjectKey? {
+        switch overlapping?.overlap {
+        case .differentObjects?: object.name.isEmpty ? nil : object
+        case .differentNamespaces?: ObjectKey(group: "", resource: "", namespace: object.namespace, name: "")
+        case .never?, nil: overlapping?.first
+        }
+    }
 }
 
-extension OperationSchedule.Position {
-    fileprivate var number: Int { batch * BulkService.batchOperationsMax + index }
-
-    fileprivate init(number: Int) {
-        (batch, index) = number.quotientAndRemainder(dividingBy: BulkService.batchOperationsMax)
-    }
+extension ObjectKey {
+    fileprivate func hasResource(of other: ObjectKey) -> Bool { resource == other.resource && group == other.group }
 }

@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// A worker takes one step after another. ``run(afterSteps:)`` waits in the queue of the same threads, so it gets its turn
 /// whenever a worker ends or waits, for a webhook for example. It then stores the writes so far and starts another worker.
-/// No operation therefore waits for an unrelated one.
+/// No step therefore waits for another one.
 final class OperationWorkers: Sendable {
     typealias Step = @Sendable () async -> Void
     typealias StepAfterWrite = @Sendable (DeferredWrite.Result) async -> Void
@@ -47,6 +47,9 @@ final class OperationWorkers: Sendable {
     func store(_ request: WritingRequest, then next: @escaping StepAfterWrite) {
         state.withLock { $0.unsent.append((request, next)) }
     }
+
+    /// Called by a step that goes on after it has finished an operation.
+    func reportProgress() { change { _ in } }
 
     /// Announces that no more steps are added.
     func close() { change { $0.isClosed = true } }

@@ -1,5 +1,6 @@
 import APIErrors
 import Kubernetes
+import StoreCore
 import Synchronization
 internal import Threads
 import Wire
@@ -60,6 +61,8 @@ final class WebhookTurns: Sendable {
         at server: String, timeout: Duration = .seconds(10), for operation: Operation, holding object: Message? = nil,
         into turn: inout Turn?
     ) async throws(APIError) {
+        // A webhook can look up any object.
+        do throws(StoreError) { try PendingWrites.checkIsInTurn() } catch { throw APIError(store: error) }
         // A refused write must not call the webhook again.
         operation.deferred?.decline()
         guard operation.takesTurns else { return }

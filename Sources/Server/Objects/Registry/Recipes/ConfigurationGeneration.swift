@@ -32,6 +32,13 @@ enum ConfigurationGeneration {
     /// Whether a recipe may depend on an object of a kind that it has read.
     static func covers(_ type: MessageType) -> Bool { kinds[type].map { $0 != .creationAndDeletion } ?? false }
 
+    static func counts(_ type: MessageType) -> Bool { kinds[type] != nil }
+
+    /// Whether a new object of a resource also applies to objects that do not refer to it, including its own kind.
+    static func isRule(group: String, resource: String) -> Bool {
+        kinds.contains { $0.value != .afterCreation && $0.key.group == group && $0.key.resource?.name == resource }
+    }
+
     /// - Parameter events: Of one kind.
     static func isEnded(by events: [ObjectEvent]) -> Bool {
         switch events.first.flatMap({ kinds[$0.type] }) {

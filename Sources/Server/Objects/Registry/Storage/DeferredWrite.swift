@@ -21,6 +21,8 @@ package final class DeferredWrite: Sendable {
         case open, declined
         /// - Parameter place: Where the ``WatchHub`` has the written object.
         case taken(PreparedWrite, place: UInt64?)
+        /// It is among ``PendingWrites``.
+        case pending
     }
 
     private let state: Mutex<State> = Mutex(.open)
@@ -28,7 +30,14 @@ package final class DeferredWrite: Sendable {
     package init() {}
 
     /// Whether the operation has left a write.
-    package var isTaken: Bool { taken != nil }
+    package var isTaken: Bool {
+        state.withLock { state in
+            switch state {
+            case .open, .declined: false
+            case .taken, .pending: true
+            }
+        }
+    }
 
     /// Has the operation wait for its write after all, since it has done something that must not be repeated.
     func decline() { state.withLock { if case .open = $0 { $0 = .declined } } }
@@ -42,6 +51,8 @@ package final class DeferredWrite: Sendable {
     fileprivate func take(_ write: PreparedWrite, place: UInt64?) {
         state.withLock { $0 = .taken(write, place: place) }
     }
+
+    fileprivate func markPending() { state.withLock { $0 = .pending } }
 }
 
 extension Registry {
@@ -57,6 +68,15 @@ extension Registry {
         guard let deferred = operation.deferred, deferred.isOpen, case .store(let store) = storage, !store.isCopy
         else { return nil }
         guard Budget.spend() else { throw .tooLarge }
+        if let pending = PendingWrites.current {
+            let write: Transaction = companions.transaction(key, object?.bytes, expecting: expected)
+            try pending.add(write, of: key, isCached: hub.isCached(operation.type)) { () throws(StoreError) in
+                guard let object else { return nil }
+                return try hub.beginWriting(object, at: key)
+            }
+            deferred.markPending()
+            return Revision(AtomicBatch.firstRevision)
+        }
         let write = try store.prepare(companions.proposal(key, object?.bytes, expecting: expected))
         var place: UInt64?
         if let object { place = try hub.beginWriting(object, at: key) }
@@ -67,7 +87,7 @@ extension Registry {
     /// Stores the writes that operations have left.
     ///
     /// - Parameter completion: Called once, on a thread of the store, which it must not hold up.
-    /// - Precondition: There is a write, and each ``DeferredWrite/isTaken``.
+    /// - Precondition: There is a write, each ``DeferredWrite/isTaken``, and none is among ``PendingWrites``.
     package func store(_ deferred: [DeferredWrite], completion: @escaping @Sendable ([DeferredWrite.Result]) -> Void) {
         let taken = deferred.compactMap(\.taken)
         precondition(taken.count == deferred.count, "an operation has left no write")

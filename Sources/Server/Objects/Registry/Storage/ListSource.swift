@@ -28,6 +28,7 @@ struct ListSource: Sendable {
         guard case .store(let store) = storage else {
             return try storage.page(of: range, at: revision, limit: limit, visit)
         }
+        try PendingWrites.check(reading: range)
         guard let names else {
             return try store.withPage(of: range, at: revision, limit: limit, previewing: preview) {
                 (key, value, version) throws(StoreError) in try visit(key, value, version.modRevision)

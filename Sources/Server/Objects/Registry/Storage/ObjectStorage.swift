@@ -69,7 +69,8 @@ package enum ObjectStorage: Sendable {
 extension ObjectStorage {
     /// Returns the object at a key as it is; nil if there is none.
     package func get(_ key: [UInt8]) throws(StoreError) -> Entry? {
-        switch self {
+        try PendingWrites.check(reading: key)
+        return switch self {
         case .store(let store): try store.get(key).map { .stored($0) }
         case .batch(let batch): try batch.get(key)
         }
@@ -100,7 +101,8 @@ extension ObjectStorage {
     func page(
         of range: KeyRange, at revision: Revision? = nil, limit: Int = .max, _ visit: Visitor
     ) throws(StoreError) -> Bool {
-        switch self {
+        try PendingWrites.check(reading: range)
+        return switch self {
         case .store(let store):
             try store.withPage(of: range, at: revision, limit: limit) { (key, value, version) throws(StoreError) in
                 try visit(key, value, version.modRevision)
@@ -113,7 +115,8 @@ extension ObjectStorage {
     ///
     /// - Throws: As ``page(of:at:limit:_:)``.
     func count(_ range: KeyRange, at revision: Revision) throws(StoreError) -> Int {
-        switch self {
+        try PendingWrites.check(reading: range)
+        return switch self {
         case .store(let store): try store.count(range, at: revision)
         case .batch(let batch): try batch.count(range, at: revision)
         }
@@ -225,6 +228,7 @@ extension ObjectStorage {
     ) async throws(StoreError) -> WriteResult {
         // The object or its quota usage may be incomplete. The client gets the reason from the budget.
         guard Budget.spend() else { throw .tooLarge }
+        try PendingWrites.checkIsInTurn()
         switch self {
         case .store(let store):
             guard !companions.isEmpty else { return .written(try await store.put(key, value, expecting: expected)) }
@@ -242,6 +246,7 @@ extension ObjectStorage {
         _ key: [UInt8], expecting expected: Revision, with companions: Companions = Companions()
     ) async throws(StoreError) -> Revision {
         guard Budget.spend() else { throw .tooLarge }
+        try PendingWrites.checkIsInTurn()
         switch self {
         case .store(let store):
             guard !companions.isEmpty else { return try await store.delete(key, expecting: expected) }

@@ -8,7 +8,7 @@ import StoreCore
 
 extension ObjectStorage.Companions {
     /// Returns the write of an object, or its deletion if `value` is nil, together with these.
-    fileprivate func transaction(_ key: [UInt8], _ value: [UInt8]?, expecting expected: Revision) -> Transaction {
+    func transaction(_ key: [UInt8], _ value: [UInt8]?, expecting expected: Revision) -> Transaction {
         var write = Transaction(
             if: [Compare(key, .equal, .modRevision(expected))] + containers.map(\.compare),
             then: [value.map { .put(key: key, value: $0) } ?? .delete(.key(key))], merging: usage)

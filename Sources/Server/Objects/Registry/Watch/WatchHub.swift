@@ -167,6 +167,11 @@ package final class WatchHub: Sendable {
         }
     }
 
+    /// Whether operations may see objects of a kind without reading the store.
+    func isCached(_ type: MessageType) -> Bool {
+        ConfigurationGeneration.counts(type) || state.withLock { $0.observers[ObjectIdentifier(type)] != nil }
+    }
+
     /// Ends every watch when the server stops.
     package func endAll() {
         for session in state.withLock({ $0.sessions.values.flatMap(\.all) }) { session.end() }
