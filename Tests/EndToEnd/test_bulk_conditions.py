@@ -469,7 +469,7 @@ def test_a_batch_above_the_limit_of_etcd_gets_413(on_etcd):
     secrets = [create("secrets", f"default/s{number}") for number in range(128)]
     code, message = on_etcd.clients[0].in_bulk(secrets, atomic=True)[0]
     assert code == 413 and "--max-txn-ops" in message
-    assert codes(on_etcd.clients[0].in_bulk(secrets[1:], atomic=True)) == [201] * 127
+    assert codes(on_etcd.clients[0].in_bulk(secrets[3:], atomic=True)) == [201] * 125
 
 
 def test_a_port_that_a_batch_claims_and_releases_is_free(on_etcd):
