@@ -34,8 +34,7 @@ class Account:
                         "kr8s==0.20.15"], check=True)
         (home / "dependencies" / wheel.name).unlink()
         shutil.copytree(ROOT / "Tests/Wheel", home / "tests")
-        for cases in ("retries.txt", "prerequisites.txt"):
-            shutil.copy(ROOT / "Tests/BulkTests/Cases" / cases, home / "tests")
+        shutil.copy(ROOT / "Tests/BulkTests/Cases/retries.txt", home / "tests")
         (home / "tmp").mkdir()
         (home / "deploy").mkdir()
         shutil.copy(ROOT / "docs/demo/three-tiers.yaml", home / "deploy")

@@ -202,10 +202,11 @@ def test_a_run_is_resumed_without_duplicates(client):
     assert len(names(client)) == 25
 
 
-def test_a_run_resumed_at_a_position_does_not_create_deleted_objects(client):
-    first = client.create([config_map()] * 3, run_id="run")
-    client.write([Delete(Target("v1", "configmaps", first[0].name))])
-    assert client.create([config_map()] * 2, run_id="run", first_index=2)[0] == first[2]
+def test_a_resumed_run_does_not_create_deleted_objects(client):
+    first = client.create([config_map()] * 3, run_id="resumed")
+    client.write([Delete(Target("v1", "configmaps", first[1].name))])
+    resumed = client.create([config_map()] * 3, run_id="resumed", first_index=1)
+    assert [outcome.code for outcome in resumed] == [200, 200, 201] and resumed[0].uid == first[1].uid
     assert len(names(client)) == 3
     with pytest.raises(ValueError, match="first_index"):
         client.create([], first_index=-1)
@@ -236,7 +237,7 @@ def test_write_iterates_in_the_callers_thread_and_sends_meanwhile(client):
 def intercept(monkeypatch, handle):
     """`handle(operations, send)` returns the result of each call."""
     call = Sender._call
-    monkeypatch.setattr(Sender, "_call", lambda self, operations: handle(operations, lambda: call(self, operations)))
+    monkeypatch.setattr(Sender, "_call", lambda self, batch, *rest: handle(batch, lambda: call(self, batch, *rest)))
 
 
 def test_creates_and_their_patches_share_batches(client, monkeypatch):
@@ -273,6 +274,48 @@ class ResetStream(grpc.RpcError):
 
     def details(self):
         return "Received RST_STREAM with error code 2"
+
+
+class UnknownMethod(grpc.RpcError):
+    def code(self):
+        return grpc.StatusCode.UNIMPLEMENTED
+
+    def details(self):
+        return "unknown method"
+
+
+@pytest.mark.parametrize("members, code", [("old", 201), ("old-lost", 504), ("new-lost old old new", 200)])
+def test_repeats_in_an_upgrade(client, monkeypatch, members, code):
+    """A create is repeated only between members that record it."""
+    invoke = Sender._invoke
+    left = members.split()
+    executions = []
+
+    def as_member(self, method, request):
+        if not request.operations:
+            return bulk_pb2.BatchResult()
+        if left[0].startswith("old") and method is self._connection.stub.WriteOnce:
+            if executions:
+                left.pop(0)
+            raise UnknownMethod
+        executions.append(left[0])
+        result = invoke(self, method, request)
+        if left.pop(0).endswith("lost"):
+            raise LostConnection
+        return result
+
+    monkeypatch.setattr(Sender, "_invoke", as_member)
+    outcome, = client.submit([Create(config_map())])
+    assert (outcome.code, left) == (code, []) and "old" not in executions[1:]
+
+
+def test_a_server_without_the_service_is_reported_in_one_sentence(client, monkeypatch):
+    def refuse(*_):
+        raise UnknownMethod
+
+    monkeypatch.setattr(Sender, "_invoke", refuse)
+    with pytest.raises(BulkError, match=r"^[\d.:]+ does not have Martlet's bulk service: use a Martlet server, or a"):
+        client.create([config_map()])
 
 
 @pytest.mark.parametrize("is_lost", [True, False], ids=["connection", "leader of an earlier server"])

@@ -115,7 +115,7 @@ func TestOtherServersGetAnExplanationAndRetriesEnd(t *testing.T) {
 		writer.Header().Set("Grpc-Status", "14")
 		writer.Header().Set("Grpc-Message", "100%25 busy")
 	}
-	for text, handler := range map[string]http.HandlerFunc{"needs Martlet": http.NotFound, "100% busy": unavailable} {
+	for text, handler := range map[string]http.HandlerFunc{"not have Martlet's": http.NotFound, "100% busy": unavailable} {
 		other := httptest.NewTLSServer(handler)
 		defer other.Close()
 		config := &rest.Config{Host: other.URL, Transport: other.Client().Transport}

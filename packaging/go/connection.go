@@ -117,7 +117,8 @@ func notGRPC(response *http.Response) error {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return &CallError{Unavailable, err}
 	}
-	return &CallError{Unimplemented, fmt.Errorf("%w: the bulk service needs Martlet's API server and HTTP/2", err)}
+	const advice = "use a Martlet server over HTTP/2, or client-go"
+	return &CallError{Unimplemented, fmt.Errorf("the server does not have Martlet's bulk service (%s): %s", response.Status, advice)}
 }
 
 // renewCredentials sends a REST request. client-go renews credentials after HTTP status 401, which gRPC never returns.

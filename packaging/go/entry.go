@@ -18,16 +18,14 @@ const operationBytesMax = messageBytesMax - 4096
 
 type objectName struct{ namespace, name string }
 
-// identity is what the client knows about an operation's object. The kind is empty for an operation with a target.
+// identity is what the client knows about an operation's object. For an operation with a target, Kind is the resource.
 type identity struct {
 	objectName
-	kind string
-	// Nil for a kind that admission does not read.
-	prerequisite *prerequisite
+	schema.GroupKind
 }
 
 func identityOf(kind schema.GroupKind, namespace, name string) identity {
-	return identity{objectName{namespace, name}, kind.Kind, findPrerequisite(kind.Group, kind.Kind)}
+	return identity{objectName{namespace, name}, kind}
 }
 
 type encoded struct {
@@ -38,27 +36,19 @@ type encoded struct {
 // entry is an operation in a [window].
 type entry struct {
 	encoded
-	bytes        int
-	awaitedCount int
-	followers    []*entry
-	outcome      *Outcome
+	bytes   int
+	outcome *Outcome
 	// The outcome of an operation that cannot be sent.
 	rejection *Outcome
 }
 
-// role is nil unless the operation writes a prerequisite itself, and not a subresource such as its status.
-func (e *entry) role() *prerequisite {
-	if e.message.GetTarget().GetSubresource() != "" {
-		return nil
-	}
-	return e.prerequisite
-}
+func (e *entry) isCreate() bool  { return e.message.GetCreate() != nil }
+func (e *entry) hasTarget() bool { return e.message.GetPatch() != nil || e.message.GetDelete() != nil }
 
-func (e *entry) await(earlier *entry) {
-	if earlier != nil {
-		earlier.followers = append(earlier.followers, e)
-		e.awaitedCount++
-	}
+// mayHaveObjectOf is cautious, because only the server knows the resource of a kind, and whether it has namespaces.
+func (e *entry) mayHaveObjectOf(namesake *entry) bool {
+	return (e.Kind == namesake.Kind || e.hasTarget() != namesake.hasTarget()) &&
+		(e.namespace == namesake.namespace || e.namespace == "" || namesake.namespace == "")
 }
 
 func (c *Client) entry(operation Operation, index int, runID string) (*entry, error) {

@@ -13,6 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	utilnet "k8s.io/apimachinery/pkg/util/net"
+	"k8s.io/apimachinery/pkg/util/uuid"
+
 	bulkv1 "martlet.dev/bulk/v1"
 )
 
@@ -40,6 +43,9 @@ type attempted struct {
 	// Whether it is safe to send it again if it may have taken effect.
 	isRepeatable bool
 }
+
+func (a *attempted) mayBeSent() bool        { return a.isRepeatable || !a.mayHaveTakenEffect }
+func (a *attempted) isDoubtfulCreate() bool { return a.mayHaveTakenEffect && a.isCreate() }
 
 // execute returns the outcomes of a batch, including those of the operations that cannot be sent.
 func (c *Client) execute(ctx context.Context, batch []*entry, options WriteOptions) (outcomes []Outcome, err error) {
@@ -71,8 +77,28 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 	all := attemptsOf(batch, options)
 	pending := slices.Clone(all)
 	attempts := retries{client: c}
+	isMixed := slices.ContainsFunc(batch, func(e *entry) bool { return e.GroupKind != batch[0].GroupKind })
+	hasDefinition := !options.DryRun && slices.ContainsFunc(batch, func(e *entry) bool { return e.Kind == definitionKind })
+	if hasDefinition && !options.Atomic {
+		// A server up to 0.5.0 does not wait for it before the other operations.
+		c.definitions.note(time.Now())
+	}
+	deliveryID := ""
 	for {
-		result, err := c.send(ctx, c.request(pending, options))
+		if isMixed && deliveryID == "" {
+			deliveryID = string(uuid.NewUUID())
+		}
+		result, err := c.send(ctx, pending, deliveryID, options)
+		if CodeOf(err) == Unimplemented && slices.ContainsFunc(pending, (*attempted).isDoubtfulCreate) {
+			// Another connection may reach a member that is upgraded.
+			utilnet.CloseIdleConnectionsFor(c.connection.client.Transport)
+			if attempts.wait(ctx, 0) {
+				continue
+			} else if ctx.Err() != nil {
+				return nil, ctx.Err()
+			}
+			break
+		}
 		if err != nil {
 			if mayHaveArrived(err) && !options.DryRun {
 				pending = repeatableAfter(err, pending)
@@ -83,6 +109,7 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 			}
 			continue
 		}
+		deliveryID = ""
 		var delay time.Duration
 		if pending, delay, err = c.record(result, pending, options); err != nil {
 			return nil, err
@@ -97,7 +124,7 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 			break
 		}
 	}
-	if !options.DryRun && slices.ContainsFunc(batch, func(e *entry) bool { return e.kind == definitionKind }) {
+	if hasDefinition {
 		c.definitions.note(time.Now())
 	}
 	outcomes := make([]Outcome, len(all))
@@ -135,7 +162,7 @@ func repeatableAfter(err error, sent []*attempted) []*attempted {
 		operation.mayHaveTakenEffect = true
 		operation.latest = unknownOutcome(int(operation.message.Id), err)
 	}
-	return slices.DeleteFunc(sent, func(operation *attempted) bool { return !operation.isRepeatable })
+	return slices.DeleteFunc(sent, func(operation *attempted) bool { return !operation.mayBeSent() })
 }
 
 // record notes the outcomes of an attempt, and returns the operations to send again after the delay.
@@ -161,7 +188,9 @@ func (c *Client) record(
 		if !options.DryRun && (isInterrupted || operation.latest.Effect == EffectUnknown) {
 			operation.mayHaveTakenEffect = true
 		}
-		if c.isEarly(outcome) || isInterrupted && operation.isRepeatable {
+		// A rejection may be due to an earlier operation that is still to be done.
+		isDue := c.isEarly(outcome) || isInterrupted || again != nil && operation.latest.Effect == EffectNotDone
+		if isDue && operation.mayBeSent() {
 			again = append(again, operation)
 			delay = max(delay, time.Duration(outcome.RetryAfterSeconds)*time.Second)
 		}
@@ -180,6 +209,8 @@ func (c *Client) request(operations []*attempted, options WriteOptions) *bulkv1.
 		DryRun:          options.DryRun,
 		FieldManager:    c.options.FieldManager,
 		FieldValidation: c.options.FieldValidation,
+		RunId:           options.RunID,
+		RunIsTemporary:  options.isRunTemporary,
 	}
 	for _, operation := range operations {
 		request.Operations = append(request.Operations, operation.message)
@@ -187,8 +218,27 @@ func (c *Client) request(operations []*attempted, options WriteOptions) *bulkv1.
 	return request
 }
 
-func (c *Client) send(ctx context.Context, request *bulkv1.Batch) (*bulkv1.BatchResult, error) {
-	call, err := c.connection.open(ctx, "Write", request)
+func (c *Client) send(
+	ctx context.Context, operations []*attempted, deliveryID string, options WriteOptions,
+) (*bulkv1.BatchResult, error) {
+	request := c.request(operations, options)
+	request.DeliveryId = deliveryID
+	result, err := c.invoke(ctx, "WriteOnce", request)
+	if CodeOf(err) != Unimplemented || slices.ContainsFunc(operations, (*attempted).isDoubtfulCreate) {
+		return result, err
+	}
+	// A server up to 0.5.0 does not record its creates, so nobody could recognize their repetitions.
+	isUnsafeAsWhole := options.Atomic && slices.ContainsFunc(operations, (*attempted).isCreate)
+	for _, operation := range operations {
+		if isUnsafeAsWhole || operation.isCreate() {
+			operation.isRepeatable = false
+		}
+	}
+	return c.invoke(ctx, "Write", request)
+}
+
+func (c *Client) invoke(ctx context.Context, method string, request *bulkv1.Batch) (*bulkv1.BatchResult, error) {
+	call, err := c.connection.open(ctx, method, request)
 	if err != nil {
 		return nil, err
 	}

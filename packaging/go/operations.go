@@ -19,7 +19,7 @@ type Operation interface {
 	encode(codec codec, defaultRequestID string) (encoded, error)
 }
 
-// Create creates an object. A user who repeats it with the same RequestID gets the first object, not an error.
+// Create creates an object. A user who repeats it with the same RequestID creates no second one, and gets code 200.
 type Create struct {
 	Object runtime.Object
 	// RequestID defaults to one that is derived from the write's RunID and the operation's index.
@@ -131,10 +131,7 @@ func (o Delete) encode(codec, string) (encoded, error) {
 }
 
 func (t Target) identity() identity {
-	return identity{
-		objectName:   objectName{t.Namespace, t.Name},
-		prerequisite: findPrerequisite(t.Resource.Group, t.Resource.Resource),
-	}
+	return identityOf(schema.GroupKind{Group: t.Resource.Group, Kind: t.Resource.Resource}, t.Namespace, t.Name)
 }
 
 func (t Target) message() *bulkv1.Target {

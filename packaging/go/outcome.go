@@ -27,7 +27,8 @@ const (
 type Outcome struct {
 	// Index is the operation's position in the write, counted from WriteOptions.FirstIndex.
 	Index int
-	// Code is the HTTP status that the REST API would return.
+	// Code is the HTTP status that the REST API would return. A create has 200 if an earlier attempt has created its
+	// object, which may be deleted by now.
 	Code int
 	// Err is nil for EffectDone, and otherwise an *apierrors.StatusError.
 	Err             error

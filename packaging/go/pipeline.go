@@ -89,8 +89,11 @@ func (p *pipeline) send(ctx context.Context) {
 	if p.failure != nil || p.options.Atomic && (p.input != nil || p.inputErr != nil) {
 		return
 	}
-	for ; p.inFlight < cap(p.results) && len(p.window.ready) > 0; p.inFlight++ {
+	for ; p.inFlight < cap(p.results); p.inFlight++ {
 		batch := p.window.takeBatch()
+		if batch == nil {
+			return
+		}
 		go func() {
 			outcomes, err := p.client.execute(ctx, batch, p.options)
 			p.results <- finishedBatch{batch, outcomes, err}

@@ -97,7 +97,7 @@ func setUp() *fixture {
 	config := server.config()
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
 		return transport(func(request *http.Request) (*http.Response, error) {
-			if f.intercept == nil || !strings.HasSuffix(request.URL.Path, "/Write") {
+			if f.intercept == nil || !strings.HasSuffix(request.URL.Path, "/WriteOnce") {
 				return next.RoundTrip(request)
 			}
 			batch := &bulkv1.Batch{}

@@ -1,41 +1,32 @@
 package bulk
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 const batchBytesMax = messageBytesMax / 4
 
-// window has the operations whose outcomes are not yielded yet, and decides which of them can be sent. An operation
-// waits for the earlier ones on its object and on its prerequisites, so that all operations in flight can be repeated in
-// any order.
+// window has the operations whose outcomes are not yielded yet, and decides which of them can be sent. Batches follow
+// the order of the list, and the server keeps the order within each. Several are in flight only if all their operations
+// have one kind, and different objects.
 type window struct {
 	batchSize int
 	// One more than the batches in flight, so that a batch is ready when another one is finished.
 	batchesMax int
 	isAtomic   bool
-	// Of the operations that name none.
-	namespace string
 
 	entries []*entry
 	bytes   int
-	ready   []*entry
-	// The last unfinished operation on each object, by name and namespace.
-	last  map[namesake]map[string]*entry
-	order order
-}
-
-// namesake tells the objects of a prerequisite from all others. Only the server knows the resources of other kinds.
-type namesake struct {
-	prerequisite *prerequisite
-	name         string
+	unsent  []*entry
+	// The operations in flight, by name.
+	sent      map[string][]*entry
+	sentCount int
+	// One of them, if all have its kind.
+	sample *entry
 }
 
 func newWindow(options Options, write WriteOptions) *window {
 	return &window{
 		batchSize: options.BatchSize, batchesMax: options.BatchesInFlight + 1, isAtomic: write.Atomic,
-		namespace: write.Namespace, last: map[namesake]map[string]*entry{},
+		sent: map[string][]*entry{},
 	}
 }
 
@@ -49,70 +40,62 @@ func (w *window) hasRoom() bool {
 func (w *window) add(next *entry) {
 	w.entries = append(w.entries, next)
 	w.bytes += next.bytes
-	if next.name != "" && !w.isAtomic {
-		w.awaitNamesakes(next)
-	}
-	if !w.isAtomic {
-		isAddition := next.message.GetCreate() != nil || next.message.GetApply() != nil
-		w.order.add(next, cmp.Or(next.namespace, w.namespace), isAddition && next.awaitedCount == 0)
-	}
-	if next.awaitedCount == 0 {
-		w.ready = append(w.ready, next)
-	}
+	w.unsent = append(w.unsent, next)
 }
 
-// awaitNamesakes makes an operation wait for those that may have the same object. Only the server knows whether an
-// object has a namespace.
-func (w *window) awaitNamesakes(next *entry) {
-	key := namesake{next.prerequisite, next.name}
-	namesakes := w.last[key]
-	if namesakes == nil {
-		namesakes = map[string]*entry{}
-		w.last[key] = namesakes
-	}
-	if next.namespace == "" {
-		for _, earlier := range namesakes {
-			next.await(earlier)
+// takeBatch removes the next operations that can be sent, if there are any.
+func (w *window) takeBatch() (batch []*entry) {
+	bytes, isAlone := 0, w.sentCount == 0
+	for _, next := range w.unsent {
+		bytes += next.bytes
+		if w.sentCount > 0 && !w.isAtomic {
+			isFull := batch != nil && (len(batch) == w.batchSize || bytes > batchBytesMax)
+			if isFull || isAlone && !w.mayFollow(next) || !isAlone && !w.mayOverlap(next) {
+				break
+			}
 		}
-		clear(namesakes)
-	} else {
-		next.await(namesakes[next.namespace])
-		next.await(namesakes[""])
+		w.noteSent(next)
+		batch = append(batch, next)
 	}
-	namesakes[next.namespace] = next
-}
-
-// takeBatch removes operations that are ready. There must be one.
-func (w *window) takeBatch() []*entry {
-	count, bytes := 1, w.ready[0].bytes
-	for ; count < len(w.ready); count++ {
-		bytes += w.ready[count].bytes
-		if !w.isAtomic && (count == w.batchSize || bytes > batchBytesMax) {
-			break
-		}
-	}
-	batch := slices.Clone(w.ready[:count])
-	w.ready = slices.Delete(w.ready, 0, count)
+	clear(w.unsent[:len(batch)])
+	w.unsent = w.unsent[len(batch):]
 	return batch
 }
 
+func (w *window) noteSent(next *entry) {
+	if w.sentCount == 0 {
+		w.sample = next
+	} else if w.sample != nil && next.GroupKind != w.sample.GroupKind {
+		w.sample = nil
+	}
+	if next.name != "" {
+		w.sent[next.name] = append(w.sent[next.name], next)
+	}
+	w.sentCount++
+}
+
+func (w *window) mayOverlap(next *entry) bool {
+	return w.sample != nil && next.GroupKind == w.sample.GroupKind &&
+		!slices.ContainsFunc(w.sent[next.name], next.mayHaveObjectOf)
+}
+
+// mayFollow reports whether an operation can join the only batch in flight.
+//
+// A repetition of the batch must not undo a later operation on an object. A create does not: it finds its object.
+func (w *window) mayFollow(next *entry) bool {
+	return !slices.ContainsFunc(w.sent[next.name], func(earlier *entry) bool {
+		return next.mayHaveObjectOf(earlier) && (!earlier.isCreate() || next.message.GetDelete() != nil)
+	})
+}
+
 func (w *window) finish(batch []*entry, outcomes []Outcome) {
+	w.sentCount -= len(batch)
 	for index, finished := range batch {
 		finished.outcome = &outcomes[index]
-		if w.isAtomic {
-			continue
-		}
-		released := w.order.finish(finished, cmp.Or(finished.namespace, w.namespace))
-		for _, follower := range append(finished.followers, released...) {
-			if follower.awaitedCount--; follower.awaitedCount == 0 {
-				w.ready = append(w.ready, follower)
-			}
-		}
-		key := namesake{finished.prerequisite, finished.name}
-		if namesakes := w.last[key]; namesakes[finished.namespace] == finished {
-			if delete(namesakes, finished.namespace); len(namesakes) == 0 {
-				delete(w.last, key)
-			}
+		if others := slices.DeleteFunc(w.sent[finished.name], func(e *entry) bool { return e == finished }); len(others) > 0 {
+			w.sent[finished.name] = others
+		} else {
+			delete(w.sent, finished.name)
 		}
 	}
 }

@@ -17,15 +17,20 @@ const warningCode = 299
 type WriteOptions struct {
 	// Namespace is for objects that name none. The default is "default".
 	Namespace string
-	// Atomic sends all operations as one batch, which takes effect completely or not at all.
+	// Atomic sends all operations as one batch, which takes effect completely or not at all. An owner reference
+	// without a UID can name an object that an earlier operation creates or applies.
 	Atomic bool
 	DryRun bool
-	// RunID makes the write resumable. If any process repeats it with the same user, ID and operations, the objects that
-	// it has already created count as successes. Contents are not compared, so other operations need a new ID.
+	// RunID makes the write resumable. If any process repeats it with the same user, ID and operations, no create takes
+	// effect twice. One that was done has code 200, or EffectUnknown if its object is long gone. Other operations need a
+	// new ID.
 	RunID string
 	// FirstIndex is the index of the first operation. To resume a run after an outcome, pass only the later operations,
-	// with the same RunID and that outcome's Index plus one. Objects that were deleted since are then not created again.
+	// with the same RunID and that outcome's Index plus one.
 	FirstIndex int
+
+	// Whether the client has chosen the RunID.
+	isRunTemporary bool
 }
 
 // Write executes operations as [Client.Submit] does, and passes each distinct warning to the config's WarningHandler.
@@ -76,8 +81,7 @@ func (c *Client) Write(ctx context.Context, operations []Operation, options Writ
 // The operations are iterated in another goroutine, so they may wait for a queue. State that they share with the
 // caller's loop needs a lock.
 //
-// Operations on one object take effect in order. What admission reads, such as a Namespace, a ServiceAccount, a
-// LimitRange or a webhook configuration, takes effect before the operations that follow it.
+// Operations take effect in their order. Only neighbors of one kind on different objects can overlap.
 //
 // A rejected operation is reported in its outcome. An error ends the sequence. After an error, or if the caller stops
 // early, the operations without an outcome may have taken effect. An iterator that is waiting then is not interrupted,
@@ -88,6 +92,7 @@ func (c *Client) Submit(
 	options.Namespace = cmp.Or(options.Namespace, metav1.NamespaceDefault)
 	return func(yield func(Outcome, error) bool) {
 		options := options
+		options.isRunTemporary = options.RunID == ""
 		options.RunID = cmp.Or(options.RunID, string(uuid.NewUUID()))
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()

@@ -227,15 +227,41 @@ func TestAnAbandonedRunIsResumedWithoutDuplicates(t *testing.T) {
 	expect(t, f.count(), 60)
 }
 
-func TestARunResumedAtAPositionDoesNotCreateDeletedObjects(t *testing.T) {
+func TestAResumedRunDoesNotCreateDeletedObjects(t *testing.T) {
 	f := setUp()
-	f.options.RunID = "run"
+	f.options.RunID = "resumed"
 	first := must(f.write(creates(3)...))
-	must(f.write(bulk.Delete{Target: target(first[0].Name)}))
-	f.options.FirstIndex = 2
-	resumed := must(f.write(creates(2)...))
-	expect(t, resumed[0], first[2])
+	must(f.write(bulk.Delete{Target: target(first[1].Name)}))
+	f.options.FirstIndex = 1
+	resumed := must(f.write(creates(3)...))
+	expect(t, codes(resumed), []int{200, 200, 201})
+	expect(t, resumed[0].UID, first[1].UID)
 	expect(t, f.count(), 3)
+}
+
+// unknownMethod is the response of a member that does not record creates.
+func unknownMethod() (*http.Response, error) {
+	header := http.Header{"Content-Type": {"application/grpc"}, "Grpc-Status": {"12"}}
+	return &http.Response{StatusCode: http.StatusOK, Header: header, Body: http.NoBody}, nil
+}
+
+func TestACreateIsRepeatedOnlyBetweenMembersThatRecordIt(t *testing.T) {
+	for members, code := range map[string]int{"old": 201, "new-lost old old new": 200} {
+		f := setUp()
+		left := strings.Fields(members)
+		f.intercept = func(_ *bulkv1.Batch, send sender) (*http.Response, error) {
+			member := left[0]
+			if left = left[1:]; member == "old" {
+				return unknownMethod()
+			} else if member == "new" {
+				return send()
+			}
+			must(io.ReadAll(must(send()).Body))
+			return nil, syscall.ECONNRESET
+		}
+		expect(t, codes(must(f.write(create("")))), []int{code})
+		expect(t, len(left), 0)
+	}
 }
 
 func TestWritingContinuesThroughRestarts(t *testing.T) {

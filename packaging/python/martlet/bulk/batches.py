@@ -1,14 +1,13 @@
-"""Divides operations into batches that the server may execute in any order, and that can be repeated."""
+"""Divides operations into batches that keep their order, also if they are repeated."""
 
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 
 import martlet.bulk.v1.bulk_pb2 as pb
 from martlet.bulk.documents import is_list
 from martlet.bulk.models import fields_of, is_model, manifest_of
 from martlet.bulk.operations import Delete, Operation, Outcome, Patch, encode
-from martlet.bulk.prerequisites import Order, Prerequisite, find_prerequisite
 
 #: A quarter of the server's limit for a message.
 BYTES_MAX = 1 << 20
@@ -21,23 +20,28 @@ class Entry:
     """An operation, ready to be sent."""
 
     message: pb.Operation
-    #: Empty for an operation with a target.
-    kind: str
+    group: str = ""
+    #: The resource, for an operation with a target.
+    kind: str = ""
     #: Empty if the operation names none.
-    namespace: str
-    name: str
-    #: None for a kind that admission does not read.
-    prerequisite: Prerequisite | None = None
+    namespace: str = ""
+    name: str = ""
     #: The outcome of an operation that cannot be sent.
     rejection: Outcome | None = None
-    awaited_count: int = 0
-    followers: list["Entry"] = field(default_factory=list)
     outcome: Outcome | None = None
 
     def __post_init__(self) -> None:
         self.byte_count: int = self.message.ByteSize()
-        #: A subresource, such as the status, is no prerequisite.
-        self.role = None if self.prerequisite and self.message.target.subresource else self.prerequisite
+        self.action = self.message.WhichOneof("action")
+
+    def has_kind_of(self, other: "Entry") -> bool:
+        return self.kind == other.kind and self.group == other.group
+
+    def may_have_object_of(self, namesake: "Entry") -> bool:
+        """Only the server knows the resource of a kind, and whether it has namespaces."""
+        is_comparable = (self.action in ("patch", "delete")) == (namesake.action in ("patch", "delete"))
+        return ((self.kind == namesake.kind or not is_comparable)
+                and (self.namespace == namesake.namespace or not self.namespace or not namesake.namespace))
 
 
 def entries(operations: Iterable[Operation], run_id: str, first_index: int) -> Iterator[Entry]:
@@ -63,15 +67,14 @@ def _entry(operation: Operation, index: int, run_id: str) -> Entry:
     message = encode(operation, index, run_id)
     if isinstance(operation, Patch | Delete):
         target = operation.target
-        return Entry(message, "", target.namespace, target.name, find_prerequisite(target.api_version, target.resource))
+        return Entry(message, target.api_version.rpartition("/")[0], target.resource, target.namespace, target.name)
     assert isinstance(operation.object, Mapping)
     # The server rejects malformed metadata with a better message.
     metadata = operation.object.get("metadata")
     metadata = fields_of(metadata) if is_model(metadata) else metadata
     metadata = metadata if isinstance(metadata, Mapping) else {}
-    kind = str(operation.object.get("kind"))
-    return Entry(message, kind, str(metadata.get("namespace") or ""), str(metadata.get("name") or ""),
-                 find_prerequisite(str(operation.object.get("apiVersion")), kind))
+    return Entry(message, str(operation.object.get("apiVersion")).rpartition("/")[0], str(operation.object.get("kind")),
+                 str(metadata.get("namespace") or ""), str(metadata.get("name") or ""))
 
 
 def _check(manifest: object) -> None:
@@ -85,28 +88,29 @@ def _check(manifest: object) -> None:
 
 
 def _rejected(outcome: Outcome) -> Entry:
-    return Entry(pb.Operation(id=outcome.index), "", "", "", rejection=outcome)
+    return Entry(pb.Operation(id=outcome.index), rejection=outcome)
 
 
 class Window:
     """The operations whose outcomes are not yielded yet. It decides which of them can be sent.
 
-    An operation waits for the earlier ones on its object and on its prerequisites, so that those in flight can be
-    repeated in any order. `namespace` is that of the operations that name none.
+    Batches follow the order of the list, and the server keeps the order within each. Several are in flight only if all
+    their operations have one kind, and different objects.
     """
 
-    def __init__(self, batch_size: int, batches_in_flight: int, is_atomic: bool, namespace: str) -> None:
+    def __init__(self, batch_size: int, batches_in_flight: int, is_atomic: bool) -> None:
         self.is_atomic = is_atomic
-        self._namespace = namespace
         self._batch_size = batch_size
         # With one more, a batch is ready when another one is finished.
         self._batches_max = batches_in_flight + 1
         self._entries: deque[Entry] = deque()
         self._byte_count = 0
-        self._ready: deque[Entry] = deque()
-        #: The last unfinished operation on each object, by prerequisite and name, and then by namespace.
-        self._last: dict[tuple[Prerequisite | None, str], dict[str, Entry]] = {}
-        self._order: Order[Entry] = Order()
+        self._unsent: deque[Entry] = deque()
+        #: The operations in flight, by name.
+        self._sent: dict[str, list[Entry]] = {}
+        self._sent_count = 0
+        #: One of them, if all have its kind.
+        self._sample: Entry | None = None
 
     def has_room(self) -> bool:
         if self.is_atomic or not self._entries:
@@ -117,52 +121,55 @@ class Window:
     def add(self, entry: Entry) -> None:
         self._entries.append(entry)
         self._byte_count += entry.byte_count
-        if entry.name and not self.is_atomic:
-            self._await_namesakes(entry)
-        if not self.is_atomic:
-            may_go_ahead = not entry.awaited_count and entry.message.WhichOneof("action") in ("create", "apply")
-            entry.awaited_count += self._order.add(entry, entry.role, entry.namespace or self._namespace, may_go_ahead)
-        if entry.awaited_count == 0:
-            self._ready.append(entry)
+        self._unsent.append(entry)
 
-    def _await_namesakes(self, entry: Entry) -> None:
-        """Only the server knows the resources of other kinds than prerequisites, and whether they have namespaces."""
-        namesakes = self._last.setdefault((entry.prerequisite, entry.name), {})
-        if entry.namespace:
-            awaited = [namesakes[namespace] for namespace in (entry.namespace, "") if namespace in namesakes]
-        else:
-            awaited = list(namesakes.values())
-            namesakes.clear()
-        for earlier in awaited:
-            earlier.followers.append(entry)
-        entry.awaited_count = len(awaited)
-        namesakes[entry.namespace] = entry
+    def can_send(self) -> bool:
+        return bool(self._unsent) and (not self._sent_count or self._may_overlap(self._unsent[0]))
 
     def take_batch(self) -> list[Entry]:
-        """Removes operations that are ready, if there are any."""
+        """Removes the next operations that can be sent, if there are any."""
         batch: list[Entry] = []
         byte_count = 0
-        while self._ready:
-            byte_count += self._ready[0].byte_count
-            if batch and not self.is_atomic and (len(batch) == self._batch_size or byte_count > BYTES_MAX):
-                break
-            batch.append(self._ready.popleft())
+        is_alone = not self._sent_count
+        while self._unsent:
+            entry = self._unsent[0]
+            byte_count += entry.byte_count
+            if self._sent_count and not self.is_atomic:
+                is_full = bool(batch) and (len(batch) == self._batch_size or byte_count > BYTES_MAX)
+                if is_full or not (self._may_follow(entry) if is_alone else self._may_overlap(entry)):
+                    break
+            if not self._sent_count:
+                self._sample = entry
+            elif self._sample and not entry.has_kind_of(self._sample):
+                self._sample = None
+            if entry.name:
+                self._sent.setdefault(entry.name, []).append(entry)
+            self._sent_count += 1
+            batch.append(self._unsent.popleft())
         return batch
 
+    def _may_overlap(self, entry: Entry) -> bool:
+        return self._sample is not None and entry.has_kind_of(self._sample) and not self._sent_on_object_of(entry)
+
+    def _may_follow(self, entry: Entry) -> bool:
+        """Whether an operation can join the only batch in flight.
+
+        A repetition of the batch must not undo a later operation on an object. A create does not: it finds its object.
+        """
+        earlier = self._sent_on_object_of(entry)
+        return not earlier or entry.action != "delete" and all(one.action == "create" for one in earlier)
+
+    def _sent_on_object_of(self, entry: Entry) -> list[Entry]:
+        return [sent for sent in self._sent.get(entry.name, ()) if entry.may_have_object_of(sent)]
+
     def finish(self, batch: list[Entry], outcomes: list[Outcome]) -> None:
+        self._sent_count -= len(batch)
         for entry, outcome in zip(batch, outcomes, strict=True):
             entry.outcome = outcome
-            if self.is_atomic:
-                continue
-            for follower in entry.followers + self._order.finish(entry.role, entry.namespace or self._namespace):
-                follower.awaited_count -= 1
-                if follower.awaited_count == 0:
-                    self._ready.append(follower)
-            namesakes = self._last.get((entry.prerequisite, entry.name), {})
-            if namesakes.get(entry.namespace) is entry:
-                del namesakes[entry.namespace]
-                if not namesakes:
-                    del self._last[entry.prerequisite, entry.name]
+            if entry.name:
+                self._sent[entry.name].remove(entry)
+                if not self._sent[entry.name]:
+                    del self._sent[entry.name]
 
     def take_outcomes(self) -> list[Outcome]:
         """Removes the operations before the first unfinished one."""

@@ -76,7 +76,7 @@ class Client:
 
     def create(self, objects: Iterable[Manifest | None], *, namespace: str | None = None, atomic: bool = False,
                dry_run: bool = False, run_id: str | None = None, first_index: int = 0) -> list[Outcome]:
-        """Creates objects; see `write`. It skips empty documents (None), and expands lists such as a `List`."""
+        """Creates objects; see `write`. It skips empty documents, as from `load_yaml`, and expands each `List`."""
         return self.write(map(Create, objects_in(objects)), namespace=namespace, atomic=atomic, dry_run=dry_run,
                           run_id=run_id, first_index=first_index)
 
@@ -96,11 +96,11 @@ class Client:
             UnknownOutcomeError: Operations may or may not have taken effect.
             RejectedError: Operations were rejected. Unless `atomic` is set, the others have taken effect.
         """
-        pipeline = self._pipeline(namespace, atomic, dry_run, first_index)
+        pipeline, run_id = self._begin(namespace, atomic, dry_run, run_id, first_index)
         with ThreadPoolExecutor(1) as collector:
             try:
                 collected = collector.submit(lambda: list(pipeline.outcomes()))
-                pipeline.feed(entries(operations, run_id or uuid.uuid4().hex, first_index))
+                pipeline.feed(entries(operations, run_id, first_index))
                 outcomes = collected.result()
             finally:
                 pipeline.stop()
@@ -119,35 +119,37 @@ class Client:
         It sends what it has whenever fewer than `batches_in_flight` batches are in flight. The operations are iterated
         in another thread, so they may wait for a queue.
 
-        Operations on one object take effect in order. What admission reads, such as a Namespace, a ServiceAccount, a
-        LimitRange or a webhook configuration, takes effect before the operations that follow it. A rejected operation
-        raises nothing here. If a call fails or the caller stops early, the operations without an outcome may have taken
-        effect. An iterator that is waiting then is not interrupted, and its next operation is dropped.
+        Operations take effect in their order. Only neighbors of one kind on different objects can overlap. A rejected
+        operation raises nothing here. If a call fails or the caller stops early, the operations without an outcome may
+        have taken effect. An iterator that is waiting then is not interrupted, and its next operation is dropped.
 
         Args:
             namespace: For objects that name none. By default, the context's.
-            atomic: All operations are one batch, which takes effect completely or not at all.
+            atomic: All operations are one batch, which takes effect completely or not at all. An owner reference
+                without a `uid` can name an object that an earlier operation creates or applies.
             run_id: Makes the call resumable. If it is repeated with the same ID and the same operations, also by
-                another process, objects that it has already created count as successes. Contents are not compared,
-                so other operations need a new ID.
+                another process, no create takes effect twice. One that was done has code 200, or an unknown outcome if
+                its object is long gone. Other operations need a new ID.
             first_index: The index of the first operation. To resume a run after an outcome, pass only the later
-                operations, with the same `run_id` and that outcome's index plus one. Objects that were deleted since
-                are then not created again.
+                operations, with the same `run_id` and that outcome's index plus one.
         """
-        pipeline = self._pipeline(namespace, atomic, dry_run, first_index)
-        prepared = entries(operations, run_id or uuid.uuid4().hex, first_index)
+        pipeline, run_id = self._begin(namespace, atomic, dry_run, run_id, first_index)
+        prepared = entries(operations, run_id, first_index)
         threading.Thread(target=contextvars.copy_context().run, args=(pipeline.feed, prepared), daemon=True).start()
         yield from pipeline.outcomes()
 
-    def _pipeline(self, namespace: str | None, atomic: bool, dry_run: bool, first_index: int) -> Pipeline:
+    def _begin(self, namespace: str | None, atomic: bool, dry_run: bool, run_id: str | None,
+               first_index: int) -> tuple[Pipeline, str]:
+        """Returns the pipeline of a write, and the ID of its run."""
         if first_index < 0:
             raise ValueError("first_index must not be negative")
         settings = pb.Batch(
             defaults=pb.Target(namespace=namespace or self.namespace), encoding=pb.ENCODING_JSON, atomic=atomic,
-            dry_run=dry_run, field_manager=self._field_manager, field_validation=self._field_validation)
+            dry_run=dry_run, field_manager=self._field_manager, field_validation=self._field_validation,
+            run_id=run_id or uuid.uuid4().hex, run_is_temporary=not run_id)
         sender = Sender(self._connection, settings, self._retry_seconds, self._definitions)
-        window = Window(self._batch_size, self._batches_in_flight, atomic, settings.defaults.namespace)
-        return Pipeline(sender, window, self._batches_in_flight)
+        window = Window(self._batch_size, self._batches_in_flight, atomic)
+        return Pipeline(sender, window, self._batches_in_flight), settings.run_id
 
     # Reading
 

@@ -89,17 +89,17 @@ class Connection:
             BulkError: The call must not be repeated.
         """
         status = error.code()
-        advice = ""
         if status == grpc.StatusCode.UNAUTHENTICATED and not backoff.has_renewed_credentials:
             backoff.has_renewed_credentials = True
-            return self._reopen()
+            return self.reopen()
         is_overloaded = status == grpc.StatusCode.RESOURCE_EXHAUSTED and any(
             name == "retry-after" for name, _ in error.trailing_metadata() or ())
         if (_is_interrupted(error) or is_overloaded) and self._wait(error, backoff):
-            return self._reopen()
+            return self.reopen()
         if status == grpc.StatusCode.UNIMPLEMENTED:
-            advice = "; only Martlet's API server has the bulk service"
-        raise BulkError(f"{self._address}: {status.name}: {error.details()}{advice}", status.name) from None
+            raise BulkError(f"{self._address} does not have Martlet's bulk service: use a Martlet server, or a client "
+                            "of the REST API", status.name) from None
+        raise BulkError(f"{self._address}: {status.name}: {error.details()}", status.name) from None
 
     def _wait(self, error: grpc.RpcError, backoff: Backoff) -> bool:
         is_misconfigured = _MISCONFIGURATION.search(error.details() or "")
@@ -109,7 +109,7 @@ class Connection:
             return backoff.wait()
         return not is_misconfigured and backoff.wait(within_seconds=_FIRST_CONTACT_SECONDS)
 
-    def _reopen(self) -> None:
+    def reopen(self) -> None:
         # Other calls may still use the old channel, which closes when the last of them has ended.
         with self._reopening:
             self._channel = self._open()

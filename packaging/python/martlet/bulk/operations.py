@@ -26,7 +26,7 @@ class Target:
 
 @dataclass(frozen=True)
 class Create:
-    """Creates an object. A user who repeats this with the same `request_id` gets the first object, not an error."""
+    """Creates an object. A repetition with the same user and `request_id` creates no second one, and gets code 200."""
 
     object: Manifest
     request_id: str = ""
@@ -75,6 +75,7 @@ Operation = Create | Apply | Update | Patch | Delete
 class Outcome:
     """The result of the operation with this index. `code` is the HTTP status that the REST API would return.
 
+    A create has code 200 if an earlier attempt has created its object, which may be deleted by now.
     Exactly one of `ok`, `rejected` and `unknown` is true.
     """
 

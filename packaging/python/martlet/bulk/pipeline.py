@@ -35,7 +35,7 @@ class Pipeline:
                     if self._is_stopped:
                         return
                     self._window.add(entry)
-                    if self._free_slots and not entry.awaited_count and not self._window.is_atomic:
+                    if self._free_slots and not self._window.is_atomic and self._window.can_send():
                         self._changed.notify()
         except Exception as error:
             self._input_error = error

@@ -4,6 +4,7 @@ import math
 import re
 import threading
 import time
+import uuid
 from dataclasses import dataclass
 
 import grpc
@@ -42,6 +43,10 @@ class _Attempted:
     cause: int = pb.CAUSE_UNSPECIFIED
     may_have_taken_effect: bool = False
 
+    @property
+    def may_be_sent(self) -> bool:
+        return self.is_repeatable or not self.may_have_taken_effect
+
 
 class Sender:
     """For the batches of one write, each in a thread of its own. `settings` has their fields except the operations."""
@@ -68,24 +73,39 @@ class Sender:
         attempted = [_Attempted(one.message, not (is_unsafe_as_whole or self._is_unsafe(one.message))) for one in batch]
         pending = attempted
         backoff = Backoff(self._retry_seconds)
+        has_definition = not self._settings.dry_run and any(one.kind == "CustomResourceDefinition" for one in batch)
+        if has_definition and not self._settings.atomic:
+            # A server up to 0.5.0 does not wait for it before the other operations.
+            self._definitions.written_at = time.monotonic()
+        is_mixed = not all(entry.has_kind_of(batch[0]) for entry in batch)
+        delivery_id = ""
         while True:
             sent_at = time.monotonic()
+            if is_mixed and not delivery_id:
+                delivery_id = uuid.uuid4().hex
             try:
-                result = self._call(pending)
+                result = self._call(pending, delivery_id)
             except grpc.RpcError as error:
                 if may_have_arrived(error) and not self._settings.dry_run:
                     for one in pending:
                         one.may_have_taken_effect = True
                         one.latest = _unknown(one.message.id, error.details() or "the connection was lost")
-                    pending = [one for one in pending if one.is_repeatable]
+                    pending = [one for one in pending if one.may_be_sent]
+                if error.code() == grpc.StatusCode.UNIMPLEMENTED and _has_doubtful_create(pending):
+                    # Another connection may reach a member that is upgraded.
+                    if not backoff.wait():
+                        break
+                    self._connection.reopen()
+                    continue
                 # Even an empty batch is sent, so that no other batch takes this place before the server is back.
                 self._connection.recover(error, backoff)
                 continue
             self._connection.was_reached = True
+            delivery_id = ""
             pending, delay = self._record(result, pending, sent_at)
             if not pending or not backoff.wait(delay):
                 break
-        if not self._settings.dry_run and any(entry.kind == "CustomResourceDefinition" for entry in batch):
+        if has_definition:
             self._definitions.written_at = time.monotonic()
         return [self._outcome(one) for one in attempted]
 
@@ -100,13 +120,25 @@ class Sender:
         is_unsafe = message.patch.type == pb.PATCH_TYPE_JSON or self._settings.atomic and message.HasField("delete")
         return is_unsafe and not self._settings.dry_run
 
-    def _call(self, operations: list[_Attempted]) -> pb.BatchResult:
-        request = pb.Batch(operations=[one.message for one in operations])
+    def _call(self, operations: list[_Attempted], delivery_id: str) -> pb.BatchResult:
+        request = pb.Batch(operations=[one.message for one in operations], delivery_id=delivery_id)
         request.MergeFrom(self._settings)
+        try:
+            return self._invoke(self._connection.stub.WriteOnce, request)
+        except grpc.RpcError as error:
+            if error.code() != grpc.StatusCode.UNIMPLEMENTED or _has_doubtful_create(operations):
+                raise
+        # A server up to 0.5.0 does not record its creates, so nobody could recognize their repetitions.
+        creates = [one for one in operations if one.message.HasField("create")]
+        for one in operations if creates and self._settings.atomic else creates:
+            one.is_repeatable = False
+        return self._invoke(self._connection.stub.Write, request)
+
+    def _invoke(self, method: grpc.UnaryUnaryMultiCallable, request: pb.Batch) -> pb.BatchResult:
         with self._lock:
             if self._is_cancelled:
                 raise grpc.FutureCancelledError()
-            call = self._connection.stub.Write.future(request, metadata=self._connection.metadata)
+            call = method.future(request, metadata=self._connection.metadata)
             self._calls.append(call)
         try:
             return call.result()
@@ -117,7 +149,7 @@ class Sender:
     def _record(self, result: pb.BatchResult, sent: list[_Attempted], sent_at: float) -> tuple[list[_Attempted], int]:
         """Notes the outcomes of an attempt. Returns the operations to send again, and the seconds to wait before."""
         by_id = {outcome.id: outcome for outcome in result.outcomes}
-        again = []
+        again: list[_Attempted] = []
         delay = 0
         for one in sent:
             outcome = by_id.get(one.message.id)
@@ -131,7 +163,9 @@ class Sender:
             is_interrupted = outcome.effect == pb.EFFECT_UNSPECIFIED and one.cause == pb.CAUSE_STORE_INTERRUPTED
             if not self._settings.dry_run and (is_interrupted or one.latest.unknown):
                 one.may_have_taken_effect = True
-            if self._is_early(outcome, sent_at) or is_interrupted and one.is_repeatable:
+            # A rejection may be due to an earlier operation that is still to be done.
+            is_due = self._is_early(outcome, sent_at) or is_interrupted or again and one.latest.rejected
+            if is_due and one.may_be_sent:
                 again.append(one)
                 delay = max(delay, outcome.retry_after_seconds)
         return sent if again and self._settings.atomic else again, delay
@@ -156,6 +190,10 @@ class Sender:
         if is_gone and attempted.message.HasField("delete") and not self._settings.atomic:
             return Outcome(outcome.index, 200)
         return _unknown(outcome.index, outcome.message)
+
+
+def _has_doubtful_create(operations: list[_Attempted]) -> bool:
+    return any(one.may_have_taken_effect and one.message.HasField("create") for one in operations)
 
 
 def _cause(outcome: pb.Outcome) -> int:

@@ -12,6 +12,8 @@ class BulkStub:
 
     def __init__(self, channel: grpc.Channel) -> None:
         self.Write = channel.unary_unary(_SERVICE + "Write", pb.Batch.SerializeToString, pb.BatchResult.FromString)
+        self.WriteOnce = channel.unary_unary(
+            _SERVICE + "WriteOnce", pb.Batch.SerializeToString, pb.BatchResult.FromString)
         self.Submit = channel.stream_stream(_SERVICE + "Submit", pb.Batch.SerializeToString, pb.BatchResult.FromString)
         self.Read = channel.unary_stream(_SERVICE + "Read", pb.ReadRequest.SerializeToString, pb.ReadResult.FromString)
         self.Follow = channel.unary_stream(
