@@ -2,7 +2,8 @@
 
 Three servers get the same operations: over REST, in bulk, and in atomic batches. Their outcomes, objects and audit
 events may differ only as docs/reference/bulk.md says. Concurrent requests of all three forms must have the outcomes of
-a serial order, on each storage back end.
+a serial order, on each storage back end. The lists of bulk_lists.py must have the same effects through both clients as
+one by one, also if responses are lost and the leader changes.
 """
 
 import base64
@@ -13,17 +14,20 @@ import random
 import re
 import ssl
 import subprocess
+import sys
 import threading
 
 import pytest
 
+import bulk_lists
 import bulk_operations as generated
 from bulk_histories import DISTURBANCES, History
 from bulk_operations import CLUSTER_SCOPED, KINDS, SENDERS, SUBRESOURCES
+from bulk_programs import GoModule, python_environment
 from bulk_service import bulk as bulk
 from bulk_service import credentials, grpc
 from bulk_site import Site
-from plane import API_ONLY, TOKENS, UNVERIFIED, ControlPlane, make_key_and_certificate
+from plane import API_ONLY, ROOT, TOKENS, UNVERIFIED, ControlPlane, make_key_and_certificate
 from seeds import seeds
 from waiting import PATIENCE_SECONDS, eventually
 
@@ -408,3 +412,60 @@ def test_concurrent_requests_have_a_serial_order(site, disturbance, seed):
     for is_replaced in [False, True]:
         history.play(disturbance, is_replaced)
         history.check()
+
+
+@pytest.fixture(scope="module", params=["members", "etcd"])
+def cluster(request, tmp_path_factory):
+    with bulk_lists.Cluster(tmp_path_factory.mktemp(request.param), request.param) as cluster:
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def programs(tmp_path_factory):
+    """The first words of the command that writes a list with each client, and its environment."""
+    folder = tmp_path_factory.mktemp("programs")
+    module = GoModule(folder)
+    module.add_program("lists", (ROOT / "Tests/EndToEnd/write_list.go").read_text())
+    module.run("go", "build", "-o", folder / "write_list", "./lists")
+    return {"python": ([sys.executable, ROOT / "Tests/EndToEnd/write_list.py"], python_environment(folder)),
+            "go": ([folder / "write_list"], None)}
+
+
+def possible_codes(operation, code):
+    """The codes that the guide allows after an interruption, in place of the code of the REST request."""
+    if code < 300:
+        return {code, 200}
+    return {code, 504, 200} if operation["action"] == "delete" else {code, 504}
+
+
+@pytest.mark.parametrize("seed", seeds([1]))
+@pytest.mark.parametrize("disturbance", ["none", "losses", "failover"])
+@pytest.mark.parametrize("client", ["python", "go"])
+def test_a_list_equals_its_requests_sent_one_by_one(cluster, programs, tmp_path, client, disturbance, seed):
+    name = f"{client}-{disturbance}-{seed}"
+    chance = random.Random(name)
+    operations = bulk_lists.generate(chance, 150)
+    (tmp_path / "list.json").write_text(json.dumps(operations))
+    judge, judged = (cluster.add("/api/v1/namespaces", {"metadata": {"name": one}}) for one in [f"rest-{name}", name])
+    expected = cluster.one_by_one(f"rest-{name}", operations)
+    assert set(expected) >= {200, 201, 400, 409, 422}
+    expected_history = cluster.history(judge)
+
+    cluster.balancer.losses = [chance.randrange(3000, 7000) for _ in range(3) if disturbance == "losses"]
+    words, environment = programs[client]
+    run_id = chance.choice(["", name])
+    with subprocess.Popen([*words, cluster.kubeconfig, name, run_id, tmp_path / "list.json"], env=environment,
+                          stdout=subprocess.PIPE, text=True) as process:
+        try:
+            if disturbance == "failover":
+                eventually(lambda: cluster.webhook.calls[name] >= 10 or process.poll() is not None)
+                cluster.fail_over()
+            codes = [int(line) for line in process.communicate()[0].split()]
+        finally:
+            process.kill()
+    assert process.returncode == 0 and not cluster.balancer.losses
+    if disturbance == "none":
+        assert codes == expected
+    results = zip(operations, expected, codes, strict=True)
+    assert [(one, wanted, code) for one, wanted, code in results if code not in possible_codes(one, wanted)] == []
+    assert cluster.history(judged) == expected_history

@@ -5,7 +5,6 @@ import itertools
 import json
 import pathlib
 import select
-import shutil
 import signal
 import socket
 import socketserver
@@ -18,6 +17,7 @@ import pytest
 import yaml
 
 import bulk_service
+from bulk_programs import python_environment
 from bulk_service import bulk as bulk
 from bulk_trial import run_trial
 from members import Members, ask, connect, is_leader
@@ -28,10 +28,7 @@ API_ONLY = ("--disable", "controllers,scheduler")
 
 
 def test_the_python_client_creates_each_job_once(tmp_path, monkeypatch):
-    package = shutil.copytree(ROOT / "packaging/python", tmp_path / "python")
-    subprocess.run([sys.executable, "-m", "grpc_tools.protoc", "-I", ROOT / "proto", f"--python_out={package}",
-                    "martlet/bulk/v1/bulk.proto"], check=True)
-    monkeypatch.setenv("PYTHONPATH", str(package))
+    monkeypatch.setenv("PYTHONPATH", python_environment(tmp_path)["PYTHONPATH"])
     program = ROOT / "Tests/EndToEnd/create_jobs.py"
     run_trial(tmp_path, lambda *arguments: [sys.executable, program, *map(str, arguments)])
 

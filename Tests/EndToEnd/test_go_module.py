@@ -1,48 +1,28 @@
-"""The Go module in packaging/go, built with Debian's Go and client-go. Debian's libraries need GOPATH mode."""
+"""The Go module in packaging/go."""
 
-import os
 import re
-import shutil
-import subprocess
 
 import pytest
 
+from bulk_programs import GoModule
 from bulk_trial import run_trial
-from clients import fetch
-from plane import BIN, ROOT
+from plane import ROOT
 from ports import free_ports
 
 
 @pytest.fixture(scope="module")
 def run(tmp_path_factory):
     """Runs a command in a copy of the module, with the manual's program in `example` and the trial's in `trial`."""
-    debian = fetch("go") / "usr"
-    workspace = tmp_path_factory.mktemp("go")
-    module = shutil.copytree(ROOT / "packaging/go", workspace / "src/martlet.dev/bulk")
+    module = GoModule(tmp_path_factory.mktemp("go"))
     (example,) = re.findall(r"```go\n(.*?)```", (ROOT / "docs/bulk.md").read_text(), re.DOTALL)
-    (module / "example").mkdir()
-    (module / "example/main.go").write_text(example)
-    (module / "trial").mkdir()
-    shutil.copy(ROOT / "Tests/EndToEnd/create_jobs.go", module / "trial")
-    environment = os.environ | {
-        "PATH": f"{BIN}:{debian}/lib/go/bin:{os.environ['PATH']}",
-        "GOROOT": f"{debian}/lib/go",
-        "GOPATH": f"{workspace}:{debian}/share/gocode",
-        "GO111MODULE": "off",
-        "GOENV": "off",
-        "CGO_ENABLED": "0",
-        # Unoptimized code compiles faster. Without paths, all checkouts share Go's build cache.
-        "GOFLAGS": "-trimpath '-gcflags=all=-N -l -dwarf=false'",
+    module.add_program("example", example)
+    module.add_program("trial", (ROOT / "Tests/EndToEnd/create_jobs.go").read_text())
+    module.add_program("lists", (ROOT / "Tests/EndToEnd/write_list.go").read_text())
+    module.environment |= {
         "TEST_CASES": str(ROOT / "Tests/BulkTests/Cases"),
         "TEST_SERVER_ADDRESS": f"127.0.0.1:{free_ports(1)[0]}",
     }
-
-    def run(*command):
-        done = subprocess.run(command, cwd=module, env=environment, capture_output=True, text=True)
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
-
-    return run
+    return module.run
 
 
 def test_gofmt_and_vet_find_nothing(run):
