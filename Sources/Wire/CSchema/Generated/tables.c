@@ -4972,7 +4972,7 @@ static const martlet_field martlet__scheduling__v1__reviewed_plan_fields[] = {
 
 static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fields[] = {
   {"active", 0, 0, 1, 1, 0, 0, "The strategy in use."},
-  {"conditions", 0, "type", 2, 0, 3, 0, "Whether the strategy is loaded and has the usage that it reads, and why not."},
+  {"conditions", 0, "type", 2, 0, 3, 0, "Whether the strategy is loaded, answers its calls and has the usage that it reads, and why not."},
   {"shadow", 0, 0, 3, 1, 0, 0, "Comparison of the strategy with the shadow."},
   {"observedGeneration", 0, 0, 4, 0, 0, 0, "The generation of the spec that this status describes."},
   {"rebalance", 0, 0, 5, 1, 0, 0, "Progress of rebalancing. Absent until it is switched on."},
@@ -5041,6 +5041,8 @@ static const martlet_field martlet__scheduling__v1__active_strategy_fields[] = {
   {"version", 0, 0, 2, 0, 0, 0, "Version of the strategy's library."},
   {"sha256", 0, 0, 3, 0, 0, 0, "SHA-256 checksum of the library file, in hexadecimal."},
   {"since", 0, 0, 4, 0, 0, 0, "Time at which the strategy came into use."},
+  {"hasFilter", 0, 0, 5, 0, 0, 0, "Whether the strategy has a filter. If it has, pods stay pending while the strategy cannot be loaded."},
+  {"failedCalls", 0, 0, 6, 0, 0, 0, "Number of calls that have failed since the strategy came into use."},
 };
 
 static const martlet_field martlet__scheduling__v1__shadow_comparison_fields[] = {
@@ -5050,6 +5052,7 @@ static const martlet_field martlet__scheduling__v1__shadow_comparison_fields[] =
   {"faultlessSince", 0, 0, 4, 0, 0, 0, "Time since which the shadow has had no fault."},
   {"lastDifference", 0, 0, 5, 1, 0, 0, "The most recent difference."},
   {"sha256", 0, 0, 6, 0, 0, 0, "SHA-256 checksum of the library file, in hexadecimal."},
+  {"failedCalls", 0, 0, 7, 0, 0, 0, "Number of calls that have failed since the shadow was loaded."},
 };
 
 static const martlet_field martlet__scheduling__v1__shadow_difference_fields[] = {
@@ -6638,9 +6641,9 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__eviction_count_fields, 0, 0, "EvictionCount is the number of evictions in one minute."},
   {&martlet__scheduling__v1__pod_move__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 13, 0,
    martlet__scheduling__v1__pod_move_fields, 0, 0, "PodMove is the eviction of a pod, and the node for its replacement."},
-  {&martlet__scheduling__v1__active_strategy__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+  {&martlet__scheduling__v1__active_strategy__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
    martlet__scheduling__v1__active_strategy_fields, 0, 0, "ActiveStrategy is the strategy that scores nodes."},
-  {&martlet__scheduling__v1__shadow_comparison__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
+  {&martlet__scheduling__v1__shadow_comparison__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
    martlet__scheduling__v1__shadow_comparison_fields, 0, 0, "ShadowComparison has the differences between the decisions of the strategy and the shadow."},
   {&martlet__scheduling__v1__shadow_difference__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__shadow_difference_fields, 0, 0, "ShadowDifference is a pod for which the shadow would have selected another node."},

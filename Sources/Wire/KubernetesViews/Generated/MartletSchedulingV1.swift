@@ -379,6 +379,14 @@ extension MartletSchedulingV1 {
             get { tree.optional(4) }
             set { tree.set(4, optional: newValue) }
         }
+        @_alwaysEmitIntoClient public var hasFilter: Bool {
+            get { tree.get(5) }
+            set { tree.set(5, newValue) }
+        }
+        @_alwaysEmitIntoClient public var failedCalls: Int {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.ShadowComparison`, by the names of its fields.
@@ -409,6 +417,10 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var sha256: String {
             get { tree.get(6) }
             set { tree.set(6, newValue) }
+        }
+        @_alwaysEmitIntoClient public var failedCalls: Int {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
         }
     }
 

@@ -1181,7 +1181,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor =
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__active_strategy__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__active_strategy__field_descriptors[6] =
 {
   {
     "id",
@@ -1231,8 +1231,34 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__active_strategy__
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "hasFilter",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__ActiveStrategy, has_hasfilter),
+    offsetof(Martlet__Scheduling__V1__ActiveStrategy, hasfilter),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failedCalls",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ActiveStrategy, has_failedcalls),
+    offsetof(Martlet__Scheduling__V1__ActiveStrategy, failedcalls),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__active_strategy__field_indices_by_name[] = {
+  5,   /* field[5] = failedCalls */
+  4,   /* field[4] = hasFilter */
   0,   /* field[0] = id */
   2,   /* field[2] = sha256 */
   3,   /* field[3] = since */
@@ -1241,7 +1267,7 @@ static const unsigned martlet__scheduling__v1__active_strategy__field_indices_by
 static const ProtobufCIntRange martlet__scheduling__v1__active_strategy__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__active_strategy__descriptor =
 {
@@ -1251,14 +1277,14 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__active_strategy__descr
   "Martlet__Scheduling__V1__ActiveStrategy",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__ActiveStrategy),
-  4,
+  6,
   martlet__scheduling__v1__active_strategy__field_descriptors,
   martlet__scheduling__v1__active_strategy__field_indices_by_name,
   1,  martlet__scheduling__v1__active_strategy__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__shadow_comparison__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__shadow_comparison__field_descriptors[7] =
 {
   {
     "id",
@@ -1332,10 +1358,23 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__shadow_comparison
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "failedCalls",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ShadowComparison, has_failedcalls),
+    offsetof(Martlet__Scheduling__V1__ShadowComparison, failedcalls),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__shadow_comparison__field_indices_by_name[] = {
   1,   /* field[1] = decisions */
   2,   /* field[2] = differences */
+  6,   /* field[6] = failedCalls */
   3,   /* field[3] = faultlessSince */
   0,   /* field[0] = id */
   4,   /* field[4] = lastDifference */
@@ -1344,7 +1383,7 @@ static const unsigned martlet__scheduling__v1__shadow_comparison__field_indices_
 static const ProtobufCIntRange martlet__scheduling__v1__shadow_comparison__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__shadow_comparison__descriptor =
 {
@@ -1354,7 +1393,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__shadow_comparison__des
   "Martlet__Scheduling__V1__ShadowComparison",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__ShadowComparison),
-  6,
+  7,
   martlet__scheduling__v1__shadow_comparison__field_descriptors,
   martlet__scheduling__v1__shadow_comparison__field_indices_by_name,
   1,  martlet__scheduling__v1__shadow_comparison__number_ranges,

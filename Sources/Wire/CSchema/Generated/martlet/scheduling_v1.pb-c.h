@@ -268,10 +268,14 @@ struct  Martlet__Scheduling__V1__ActiveStrategy
   char *version;
   char *sha256;
   Kubernetes__Meta__V1__Time *since;
+  protobuf_c_boolean has_hasfilter;
+  protobuf_c_boolean hasfilter;
+  protobuf_c_boolean has_failedcalls;
+  int64_t failedcalls;
 };
 #define MARTLET__SCHEDULING__V1__ACTIVE_STRATEGY__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__active_strategy__descriptor) \
-    , NULL, NULL, NULL, NULL }
+    , NULL, NULL, NULL, NULL, 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__ShadowComparison
@@ -285,10 +289,12 @@ struct  Martlet__Scheduling__V1__ShadowComparison
   Kubernetes__Meta__V1__Time *faultlesssince;
   Martlet__Scheduling__V1__ShadowDifference *lastdifference;
   char *sha256;
+  protobuf_c_boolean has_failedcalls;
+  int64_t failedcalls;
 };
 #define MARTLET__SCHEDULING__V1__SHADOW_COMPARISON__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__shadow_comparison__descriptor) \
-    , NULL, 0, 0, 0, 0, NULL, NULL, NULL }
+    , NULL, 0, 0, 0, 0, NULL, NULL, NULL, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__ShadowDifference
