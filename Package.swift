@@ -460,11 +460,12 @@ targets += group(
         // A strategy that does everything wrong, for the tests of the host.
         cModule("CFilteringPlugin", uses: "CSchedulerABI", headers: "."),
         cModule("CMisbehavingPlugin", uses: "CSchedulerABI", headers: "."),
-        // Strategies as they were built with versions 1.0 to 1.2 of the interface.
+        // Strategies as they were built with versions 1.0 to 1.4 of the interface.
         cModule("CReleasedPlugin", headers: "."),
         cModule("CReleasedPlugin11", headers: "."),
         cModule("CReleasedPlugin12", headers: "."),
         cModule("CReleasedPlugin13", headers: "."),
+        cModule("CReleasedPlugin14", headers: "."),
         // A strategy that uses each part of version 1.3.
         cModule("CCuriousPlugin", uses: "CSchedulerABI", headers: "."),
         module("CaseFiles"),
@@ -650,7 +651,7 @@ targets += group(
 let strategies: KeyValuePairs = [
     "spread": "Spread", "bin-packing": "BinPacking", "affinity": "Affinity", "misbehaving": "CMisbehavingPlugin",
     "released-1-0": "CReleasedPlugin", "released-1-1": "CReleasedPlugin11", "released-1-2": "CReleasedPlugin12",
-    "released-1-3": "CReleasedPlugin13",
+    "released-1-3": "CReleasedPlugin13", "released-1-4": "CReleasedPlugin14",
     "curious": "CCuriousPlugin", "filtering": "CFilteringPlugin",
 ]
 

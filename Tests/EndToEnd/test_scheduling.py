@@ -104,13 +104,6 @@ def status(kubectl):
     return kubectl.json("get", "schedulingpolicy", "default")["status"]
 
 
-def refusal(kubectl):
-    """Why the built-in strategy decides, once it does."""
-    found = eventually(lambda: (found := status(kubectl))["active"]["id"] == "built-in" and found)
-    assert found["conditions"][0]["status"] == "False"
-    return found["conditions"][0]["message"]
-
-
 @pytest.fixture
 def plane_with_strategies(tmp_path):
     """A control plane of its own, whose strategies include one that misbehaves."""
@@ -159,10 +152,10 @@ def test_strategies_are_exchanged_and_replaced_when_they_fail(plane_with_strateg
     assert status(kubectl)["active"]["id"] == "bin-packing"
     assert plane.process.poll() is None
 
-    # One that crashes later is replaced; pods are placed all the same.
+    # The pods for which it crashes later are placed all the same.
     use(kubectl, "misbehaving", {"do": "crash-later"})
     place("steady", cpu="123m")
     said = "strategy misbehaving crashes with signal 6 for pod default/steady-"
-    assert refusal(kubectl).startswith(said)
+    eventually(lambda: status(kubectl)["conditions"][0]["message"].startswith(said))
     eventually(lambda: said in kubectl("get", "events", "--field-selector", "reason=StrategyNotUsed"))
     use(kubectl, "spread")

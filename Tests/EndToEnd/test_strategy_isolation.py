@@ -101,11 +101,15 @@ def server(installed):
 @pytest.mark.parametrize(("millicores", "fault"), [
     (11, "crashes with signal 11"), (12, "ends its process"), (13, "does not answer"), (14, "does not answer"),
     (15, "uses more than 100 MiB of memory")])
-def test_the_built_in_strategy_takes_over(server, millicores, fault):
+def test_a_fault_affects_only_its_pod(server, millicores, fault):
+    eventually(lambda: condition(server, "Active")["status"] == "True")
+    first = eventually(lambda: workers(server))
     place(server, f"trigger-{millicores}", millicores)
     assert eventually(lambda: condition(server, "Active")["message"]) == (
-        f"strategy faulty {fault} for pod default/trigger-{millicores}; the built-in strategy has taken over")
-    eventually(lambda: not workers(server))
+        f"strategy faulty {fault} for pod default/trigger-{millicores}; the pod gets the scores of spread")
+    eventually(lambda: len(found := workers(server)) == 1 and found != first)
+    place(server, f"after-{millicores}", 1)
+    assert status(server)["active"]["id"] == "faulty" and status(server)["active"]["failedCalls"] == 1
 
 
 def test_overwritten_input_does_not_reach_the_server(server):
@@ -120,7 +124,7 @@ def test_a_crash_affects_only_one_explanation(server):
 
     place(server, "inexplicable", 17)
     place(server, "plain", 100)
-    assert explain("inexplicable")["strategy"] == "built-in"
+    assert "strategy faulty crashes with signal 6" in explain("inexplicable")["message"]
     assert explain("plain")["nodes"][0]["scores"] == {"Lucky number": 7}
     assert status(server)["active"]["id"] == "faulty"
 

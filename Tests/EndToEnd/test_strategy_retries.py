@@ -1,4 +1,4 @@
-"""A strategy stays on, or the table, the doctor and the metrics say why not."""
+"""A strategy stays on, and a failed call affects only its pod, or the table, the doctor and the metrics say why not."""
 
 import hashlib
 import json
@@ -9,9 +9,12 @@ import pytest
 
 import own_strategy
 from kubectl import Kubectl
-from moving import POLICY, Cluster
+from moving import POLICY, Cluster, app
 from plane import BIN, STRATEGIES, ControlPlane
 from waiting import eventually
+
+CRASH = "(pod->requests[MARTLET_RESOURCE_CPU] == 137 && (__builtin_trap(), 1))"
+ERROR = "({ if (pod->requests[MARTLET_RESOURCE_CPU] == 137) return MARTLET_FAILED; 0; })"
 
 
 @pytest.fixture
@@ -50,6 +53,21 @@ def is_unused(cluster):
     return 'martlet_scheduler_strategy_unused{role="active"} 1\n' in cluster.plane.curl("/metrics")[1]
 
 
+def nodes_of(cluster, name):
+    return {node for (owner, node) in cluster.places() if owner == name}
+
+
+def await_errors(cluster, name, count):
+    """Returns when so many pods of a workload wait because the filter has not answered."""
+    eventually(lambda: sum("SchedulerError" in str(pod["status"]) for pod in cluster.pods() if app(pod) == name) == count)
+    assert nodes_of(cluster, name) == {None}
+
+
+def restart(cluster):
+    cluster.plane.kill()
+    cluster.plane.start()
+
+
 def test_kills_and_the_records_of_earlier_versions_turn_no_strategy_off(cluster):
     select(cluster, strategy="bin-packing")
     digest = hashlib.sha256((STRATEGIES / "libmartlet-bin-packing.so").read_bytes()).hexdigest()
@@ -81,18 +99,18 @@ def test_a_library_that_arrives_late_is_loaded(cluster, plugins):
     eventually(lambda: row(cluster) == ["own", "own", "InEffect"])
 
 
-def test_a_strategy_that_has_failed_is_loaded_again(cluster, plugins):
+def test_a_new_library_replaces_one_whose_calls_fail(cluster, plugins):
     own_strategy.install(plugins, score="marked ? -1 : 1")
     select(cluster, strategy="own")
     failing = cluster.must("GET", POLICY)["status"]["active"]["sha256"]
-    own_strategy.install(plugins)
     cluster.run("web", "10m", replicas=4)
     eventually(lambda: cluster.events("StrategyNotUsed"))
+    own_strategy.install(plugins)
     eventually(lambda: cluster.must("GET", POLICY)["status"]["active"]["sha256"] not in ("", failing))
     assert row(cluster) == ["own", "own", "InEffect"]
 
 
-def test_invalid_scores_fail_the_test_and_end_a_shadow(cluster, plugins):
+def test_invalid_scores_fail_the_test_and_a_shadow(cluster, plugins):
     library = own_strategy.install(plugins, score="marked ? -1 : 1")
     done = subprocess.run([BIN / "martlet", "scheduler", "test", library], capture_output=True, text=True)
     assert done.returncode == 1 and "scores that are not between" in done.stderr
@@ -101,16 +119,62 @@ def test_invalid_scores_fail_the_test_and_end_a_shadow(cluster, plugins):
     eventually(lambda: row(cluster) == ["spread", "spread", "ShadowRefused"])
 
 
-def test_pods_wait_for_a_failed_strategy_with_a_filter(cluster, plugins):
-    crashes = "pod->requests[MARTLET_RESOURCE_CPU] == 137 && (__builtin_trap(), 1)"
-    own_strategy.install(plugins, rejects=f"({crashes}) || marked")
+@pytest.mark.parametrize("failure", [CRASH, ERROR], ids=["crash", "error"])
+def test_only_its_pods_wait_for_a_filter_that_fails(cluster, plugins, failure):
+    own_strategy.install(plugins, rejects=f"{failure} || marked")
     select(cluster, strategy="own")
-    cluster.create("bug", "137m")
-    eventually(lambda: "new pods stay pending" in str(findings(cluster)))
-    cluster.create("web", "10m", replicas=6)
-    eventually(lambda: sum("PodScheduled" in str(pod["status"]) for pod in cluster.pods()) == 7)
-    assert not any(pod["spec"].get("nodeName") for pod in cluster.pods())
-    assert {pod["status"]["conditions"][0]["reason"] for pod in cluster.pods()} == {"SchedulerError"}
+    cluster.create("bug", "137m", replicas=3)
+    await_errors(cluster, "bug", 3)
+    cluster.run("web", "10m", replicas=6)
+    assert nodes_of(cluster, "web") == {"node-2", "node-3"}
+    assert row(cluster) == ["own", "own", "Failing"] and is_unused(cluster)
+    [finding] = findings(cluster)
+    assert "for pod default/bug-" in finding and "the pod stays pending" in finding
+    eventually(lambda: cluster.must("GET", POLICY)["status"]["active"]["failedCalls"] >= 3)
     own_strategy.install(plugins, rejects="marked")
-    eventually(lambda: all(pod["spec"].get("nodeName") for pod in cluster.pods()))
-    assert "node-1" not in {pod["spec"]["nodeName"] for pod in cluster.pods()}
+    eventually(lambda: None not in nodes_of(cluster, "bug"))
+    assert "node-1" not in nodes_of(cluster, "bug")
+
+
+@pytest.mark.parametrize("cause", ["setting", "library"])
+def test_pods_wait_for_a_filter_that_a_restart_cannot_load(cluster, plugins, cause):
+    library = own_strategy.install(plugins, rejects="marked")
+    select(cluster, strategy="own")
+    if cause == "setting":
+        select(cluster, config={"wieght": 1})
+    else:
+        library.unlink()
+    restart(cluster)
+    cluster.create("web", "10m", replicas=6)
+    await_errors(cluster, "web", 6)
+    eventually(lambda: "new pods stay pending" in str(findings(cluster)))
+    assert row(cluster) == ["own", "built-in", "Fallback"]
+    own_strategy.install(plugins, rejects="marked")
+    select(cluster, config=None)
+    eventually(lambda: nodes_of(cluster, "web") == {"node-2", "node-3"})
+
+
+def test_a_filter_is_not_called_before_the_first_reading_of_usage(cluster, plugins):
+    cluster.run("busy", "10m", replicas=3, annotations={"simulated.martlet.dev/cpu": "3600m"})
+    own_strategy.install(plugins, rejects="nodes->used[node] > nodes->allocatable[node] / 2", reads="MARTLET_READS_USAGE")
+    select(cluster, strategy="own")
+    for name in ["before", "after"]:
+        cluster.create(name, "10m")
+        eventually(lambda: sum("turned down" in str(pod["status"]) for pod in cluster.pods() if app(pod) == name))
+        assert nodes_of(cluster, "before") == {None}
+        restart(cluster)
+
+
+def test_a_shadow_whose_filter_has_crashed_is_never_promoted(cluster, plugins):
+    def shadow():
+        return cluster.must("GET", POLICY)["status"]["shadow"]
+
+    own_strategy.install(plugins, rejects=CRASH)
+    select(cluster, shadow="own")
+    cluster.run("bug", "137m")
+    eventually(lambda: shadow().get("failedCalls") == 1)
+    restart(cluster)
+    select(cluster, promoteAfter="1ms")
+    cluster.run("web", "10m", replicas=2)
+    eventually(lambda: shadow()["decisions"] == 2)
+    assert row(cluster) == ["spread", "spread", "ShadowRefused"]

@@ -72,6 +72,46 @@ def test_the_example_for_shared_gpus_is_better_than_spreading(tmp_path: Path) ->
     assert figures["sharing"]["workloadsOnOneNode"] == 0
 
 
+def test_the_example_reads_limits_annotations_and_all_namespaces(tmp_path: Path) -> None:
+    assert scheduler(tmp_path, "new", "limits", "--example", "limits").returncode == 0
+    tested = build_and_test(tmp_path, "limits")
+    assert tested.returncode == 0, tested.stderr
+    flags = ["--disable", "controllers", "--disable-admission-plugins", "ServiceAccount,TaintNodesByCondition"]
+    plane = ControlPlane(tmp_path, *flags, "--plugin-dir", tmp_path / "limits").start()
+
+    def annotate(node: str, most: str) -> None:
+        request(plane, "PATCH", f"/api/v1/nodes/{node}", {"metadata": {"annotations": {"example.com/class-max": most}}})
+
+    def place(namespace: str, name: str, limit: str, **metadata: dict[str, str]) -> str | None:
+        """Returns None if the pod is unschedulable."""
+        resources = {"requests": {"memory": "1Mi"}, "limits": {"memory": limit}}
+        spec = {"containers": [{"name": "main", "image": "main", "resources": resources}]}
+        pods = f"/api/v1/namespaces/{namespace}/pods"
+        request(plane, "POST", pods, {"metadata": {"name": name, **metadata}, "spec": spec})
+        pod = eventually(lambda: (pod := plane.get(f"{pods}/{name}"))["status"].get("conditions") and pod)
+        return pod["spec"].get("nodeName")
+
+    room = {"allocatable": {"cpu": "4", "memory": "8Gi", "pods": "110"}}
+    request(plane, "POST", "/api/v1/nodes", {"metadata": {"name": "a"}, "status": room})
+    annotate("a", "0")
+    assert place("default", "large", "6Gi") == "a"
+    request(plane, "POST", "/api/v1/nodes", {"metadata": {"name": "b"}, "status": room})
+    # The scheduler has listed all of these before a strategy asked for their limits and annotations.
+    request(plane, "PATCH", POLICY, {"spec": {"strategy": "limits"}})
+    eventually(lambda: plane.get(POLICY)["status"]["active"]["id"] == "limits")
+    assert [place("default", f"small-{number}", "1Gi") for number in range(3)] == ["b"] * 3
+    assert place("default", "strict", "6Gi", annotations={"example.com/overcommit": "never"}) is None
+    heavy = {"example.com/class": "heavy"}
+    namespaces = ["default", "kube-public"] * 2
+    nodes = [place(namespace, f"heavy-{number}", "1Mi", labels=heavy) for number, namespace in enumerate(namespaces)]
+    assert nodes == ["b", "b", "b", None]
+    placement = "/apis/scheduling.martlet.dev/v1/namespaces/default/podplacements/strict"
+    assert json.dumps(plane.get(placement)["status"]["nodes"]).count("turned down") == 2
+    annotate("a", "1")
+    assert eventually(lambda: plane.get("/api/v1/namespaces/kube-public/pods/heavy-3")["spec"]["nodeName"]) == "a"
+    assert plane.stop() == 0
+
+
 def test_the_checkout_creates_the_same_files_without_a_build(tmp_path: Path) -> None:
     subprocess.run([ROOT / "tools/new-strategy", "mine"], cwd=tmp_path, check=True)
     by_tool = (tmp_path / "mine").rename(tmp_path / "by-tool")

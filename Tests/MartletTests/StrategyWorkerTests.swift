@@ -65,7 +65,7 @@ struct StrategyWorkerTests {
     @Test(
         "decides and explains as in this process while nodes and pods come and go",
         arguments: Seeds.cases([
-            "bin-packing", "affinity", "released-1-0", "released-1-1", "released-1-2", "released-1-3",
+            "bin-packing", "affinity", "released-1-0", "released-1-1", "released-1-2", "released-1-3", "released-1-4",
         ]))
     func sameWithChanges(id: String) throws {
         defer { removeDirectory() }
@@ -110,13 +110,11 @@ struct StrategyWorkerTests {
         var engine = cluster(host)
         engine.upsert(TrialScenario.pod(1), now: .zero)
         guard case .bind = engine.next(now: .zero) else {
-            Issue.record("the built-in strategy does not decide")
+            Issue.record("the pod does not get the scores of spread")
             return
         }
-        #expect(host.active.id == PluginHost.builtInID)
-        #expect(
-            host.failure?.reason
-                == "strategy misbehaving crashes with signal \(SIGABRT); the built-in strategy has taken over")
+        #expect(host.active.id == "misbehaving" && !host.isOutOfService)
+        #expect(host.failure?.reason == "strategy misbehaving crashes with signal \(SIGABRT)")
     }
 
     @Test("narrows the nodes, and writes to this process's counters")

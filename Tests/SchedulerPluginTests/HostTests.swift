@@ -21,15 +21,11 @@ import Testing
         ("score", "fails to answer"),
         ("range", "gives scores that are not between 0 and 1000000"),
     ])
-    func replacesAStrategyThatFailsThreeTimes(mode: String, complaint: String) throws {
+    func givesAPodWithoutAScoreTheScoresOfSpread(mode: String, complaint: String) throws {
         let host = host(try PluginDirectory("misbehaving").load("misbehaving", config: mode))
-        let answers = try Script.play(nodesAndPods, host: host)
-        #expect(answers.filter { $0.hasPrefix("bind") }.count == 4)
-        #expect(host.active.id == PluginHost.builtInID)
-        #expect(
-            host.failure?.reason
-                == "strategy misbehaving \(complaint); the built-in strategy has taken over")
-        if mode == "score" { #expect(answers == builtInAnswers) }
+        #expect(try Script.play(nodesAndPods, host: host) == builtInAnswers)
+        #expect(host.active.id == "misbehaving" && host.failedCalls?.count == 4)
+        #expect(host.failure?.reason == "strategy misbehaving \(complaint)")
     }
 
     @Test func holdsOnlyThePodForWhichAFilterFails() throws {
@@ -37,15 +33,22 @@ import Testing
         let answers = try Script.play(nodesAndPods, host: host)
         #expect(!answers.contains { $0.hasPrefix("bind") })
         #expect(answers.count { $0.hasSuffix(": the filter of the scheduling strategy has failed") } == 4)
-        #expect(host.failure == nil && host.active.id == "filtering")
+        #expect(host.failedCalls?.count == 4 && host.active.id == "filtering")
     }
 
-    @Test func bindsNoPodWithoutTheFilterOfAFailedStrategy() throws {
-        let host = host(try PluginDirectory("filtering").load("filtering", config: "score"))
-        #expect(try Script.play(nodesAndPods, host: host).count { $0.hasPrefix("bind") } == PluginHost.failuresMax)
-        #expect(host.failure?.reason.contains("fails to answer; it has a filter, so new pods stay pending") == true)
-        host.activate(nil)
+    @Test func bindsNoPodWithoutTheFilterOfAStrategyThatCannotBeLoaded() throws {
+        let host = host()
+        host.fallBack(hasFilter: true)
+        #expect(try !Script.play(nodesAndPods, host: host).contains { $0.hasPrefix("bind") })
+        host.fallBack(hasFilter: false)
         #expect(try Script.play(nodesAndPods, host: host) == builtInAnswers)
+    }
+
+    @Test func retriesAPodWhoseFilterFailsBeforeAPreemption() throws {
+        let host = host(try PluginDirectory("filtering").load("filtering", config: "filter"))
+        let script = ["node a cpu=4", "pod default/low cpu=3 node=a", "pod default/high cpu=3 priority=10", "run"]
+        let answers = try Script.play(script, host: host)
+        #expect(answers.first == "reject default/high: the filter of the scheduling strategy has failed")
     }
 
     /// The filter accepts only the first node.
@@ -57,12 +60,11 @@ import Testing
         #expect(try Script.play(script, host: host).contains { $0.hasPrefix("make room") } == preempts)
     }
 
-    @Test func replacesAStrategyThatIsTooSlow() throws {
+    @Test func reportsAStrategyThatIsTooSlow() throws {
         let host = host(SlowStrategy())
         _ = try Script.play(nodesAndPods, host: host)
-        #expect(
-            host.failure?.reason == "strategy slow takes longer than 0.1 seconds to answer; "
-                + "the built-in strategy has taken over")
+        #expect(host.failure?.reason == "strategy slow takes longer than 0.1 seconds to answer")
+        #expect(host.active.id == "slow" && host.failedCalls?.count == 4)
     }
 
     @Test func keepsAStrategyAndItsShadowOnABusyMachine() throws {
@@ -71,15 +73,7 @@ import Testing
         host.setShadow(try directory.load("bin-packing"))
         _ = try Script.play(nodesAndPods, host: host)
         #expect(host.failure == nil)
-        #expect(try #require(host.shadow).decisions >= PluginHost.failuresMax)
-    }
-
-    @Test func keepsAStrategyThatFailedTwice() throws {
-        let directory = try PluginDirectory("misbehaving")
-        let host = host(try directory.load("misbehaving", config: "score"))
-        _ = try Script.play(Array(nodesAndPods.prefix(4)) + ["run"], host: host)
-        #expect(host.active.id == "misbehaving")
-        #expect(host.failure == nil)
+        #expect(host.shadow?.decisions == 4 && host.shadow?.failedCalls == 0)
     }
 
     @Test func usesAStrategyThatWasBuiltForVersion1_0() throws {
@@ -94,6 +88,18 @@ import Testing
         let answers = try Script.play(nodesAndPods, host: host)
         #expect(answers.count { $0.hasPrefix("bind") } == 4)
         #expect(host.active.id == "released-1-1" && host.failure == nil)
+    }
+
+    @Test func usesAStrategyThatWasBuiltForVersion1_4() throws {
+        let strategy = try PluginDirectory("released-1-4").load("released-1-4")
+        #expect(strategy.reads == 256)
+        let host = host(strategy)
+        let nodes = ["node a cpu=4 label=slow:true", "node b cpu=4", "node c cpu=4"]
+        let running = ["pod default/x node=a", "pod default/y node=a", "pod default/z node=b label=team:red"]
+        let pods = ["pod default/one", "run", "pod default/two label=team:red", "run"]
+        let answers = try Script.play(nodes + running + pods, host: host)
+        #expect(answers == ["bind default/one b", "idle", "bind default/two c", "idle"])
+        #expect(host.failure == nil && !host.readsDetails)
     }
 
     /// In a process of its own, because each scheduler that another test creates replaces the log.

@@ -107,8 +107,8 @@ import Testing
             try changed(0, to: 0) == "strategy released-1-0 is no scheduling strategy: "
                 + "its magic number is wrong")
         let speaks = "strategy released-1-0 speaks version"
-        #expect(try changed(4, to: 2) == "\(speaks) 2.0 of the interface, the server 1.4")
-        #expect(try changed(6, to: 5) == "\(speaks) 1.5 of the interface, the server 1.4")
+        #expect(try changed(4, to: 2) == "\(speaks) 2.0 of the interface, the server 1.5")
+        #expect(try changed(6, to: 6) == "\(speaks) 1.6 of the interface, the server 1.5")
         #expect(
             try changed(-4, to: 64) == "strategy released-1-0 exports a constant of 64 bytes, "
                 + "which is too short")

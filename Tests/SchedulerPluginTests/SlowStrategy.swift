@@ -22,10 +22,6 @@ final class SlowStrategy: PluginStrategy {
         return true
     }
 
-    func score(_: StrategyInput, into _: UnsafeMutablePointer<Int32>, notes _: UnsafeMutablePointer<Int32>) -> Bool {
-        false
-    }
-
     func narrow(_: StrategyInput, _: UnsafeMutablePointer<UInt8>) -> Bool { false }
     func order(_: WaitingPods, into _: UnsafeMutablePointer<UInt32>) -> Bool { false }
     func scoreDevices(on _: Int, count _: Int, _: StrategyInput, into _: UnsafeMutablePointer<Int32>) -> Bool { false }

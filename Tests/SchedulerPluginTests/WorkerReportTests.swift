@@ -11,6 +11,7 @@ import Testing
             version: "1.0 beta", sha256: "ab12", reads: 9, narrows: true, weights: weights)
         report.facts?.orders = true
         report.facts?.labelKeys = LabelKeys(ofNodes: ["example.com/price", "rack"], ofPods: ["team"])
+        report.facts?.labelKeys.annotationsOfPods = ["example.com/note"]
         report.facts?.explains = true
         report.parts = [ScorePart(name: "Free CPU", weight: 2, raw: -1, normalized: 50)]
         report.log = [WorkerReport.Line(level: .warning, text: "two words")]
@@ -22,8 +23,8 @@ import Testing
 
     @Test func hasLimitsOnAllNumbersAndLengths() {
         let invalid =
-            "strategy ab 0 false\nweights 1 1 1 1 1 2000000000\ncount a\"b 1\npart 9 0 \(Int.max) x\npod-label ?\n"
-        let report = WorkerReport(invalid + String(repeating: "node-label a\nlog 1 x\npart 1 1 1 x\n", count: 100))
+            "strategy ab 0 false\nweights 1 1 1 1 1 2000000000\ncount a\"b 1\npart 9 0 \(Int.max) x\nkey 1 ?\nkey 5 a\nkey -1 a\n"
+        let report = WorkerReport(invalid + String(repeating: "key 0 a\nlog 1 x\npart 1 1 1 x\n", count: 100))
         let keys = LabelKeys(ofNodes: Array(repeating: "a", count: 8))
         #expect(report.facts == WorkerReport.Facts(sha256: "ab", labelKeys: keys))
         #expect(report.counters.isEmpty)

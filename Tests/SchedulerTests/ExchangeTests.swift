@@ -170,6 +170,35 @@ struct ExchangeTests {
         await task.value
     }
 
+    @Test("keeps pods waiting for a filter that the new leader cannot load", arguments: [true, false])
+    func missingFilter(hasFilter: Bool) async throws {
+        let id: String = hasFilter ? "filtering" : "misbehaving"
+        let directory = try plugins(id)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let api = FakeAPI(time: time)
+        try await createNodes(api)
+        _ = try await api.create(
+            MartletSchedulingV1.SchedulingPolicy { ($0.metadata.name, $0.spec.strategy) = ("default", id) })
+        func active() -> MartletSchedulingV1.ActiveStrategy? {
+            api.all(MartletSchedulingV1.SchedulingPolicy.self).first?.status.active
+        }
+        let first = start(api, directory)
+        #expect(await eventually { active()?.id == id })
+        first.cancel()
+        await first.value
+        // The second of these leaders reads the status that the first has written.
+        for name in ["one", "two"] {
+            _ = try await api.create(pod(name))
+            let leader = start(api, "/nowhere")
+            func isDecided(_ pod: CoreV1.Pod) -> Bool { !pod.spec.nodeName.isEmpty || !pod.status.conditions.isEmpty }
+            #expect(await eventually { api.all(CoreV1.Pod.self).allSatisfy(isDecided) && active()?.id == "built-in" })
+            #expect(api.all(CoreV1.Pod.self).allSatisfy { $0.spec.nodeName.isEmpty == hasFilter })
+            #expect(active()?.hasFilter == hasFilter)
+            leader.cancel()
+            await leader.value
+        }
+    }
+
     @Test("happens by itself when the shadow has worked long enough, and the policy says so")
     func promotion() async throws {
         let directory = try plugins("spread", "bin-packing")

@@ -87,16 +87,16 @@ struct HangTests {
     }
 
     @Test(
-        "is replaced by the built-in one, as one that fails is, and the policy says so",
+        "leaves its pods to the scores of spread, as one that fails does, and the policy says so",
         arguments: [
             (
-                "hang",
+                "hang", PluginHost.builtInID,
                 "does not answer, so the built-in strategy has taken over; choose another "
                     + "strategy, or install a library that works"
             ),
-            ("score", "fails to answer; the built-in strategy has taken over"),
+            ("score", "misbehaving", "fails to answer; the pod gets the scores of spread"),
         ])
-    func replacement(fault: String, complaint: String) async throws {
+    func replacement(fault: String, active: String, complaint: String) async throws {
         let directory = try pluginDirectory()
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let time = ManualTime()
@@ -120,7 +120,7 @@ struct HangTests {
             await eventually {
                 api.all(MartletSchedulingV1.SchedulingPolicy.self).allSatisfy { $0.status.active?.id == "misbehaving" }
             })
-        for number in 1...PluginHost.failuresMax {
+        for number in 1...3 {
             _ = try await api.create(
                 CoreV1.Pod {
                     $0.metadata.name = "web-\(number)"
@@ -134,10 +134,10 @@ struct HangTests {
                 return api.all(CoreV1.Pod.self).allSatisfy { $0.spec.nodeName == "n1" }
                     && api.all(CoreV1.Event.self).contains { $0.reason == "StrategyNotUsed" }
                     && api.all(MartletSchedulingV1.SchedulingPolicy.self)
-                        .allSatisfy { $0.status.active?.id == PluginHost.builtInID }
+                        .allSatisfy { $0.status.active?.id == active }
             })
         let status = try #require(api.all(MartletSchedulingV1.SchedulingPolicy.self).first?.status)
-        #expect(status.active?.id == "built-in")
+        #expect(status.active?.id == active)
         #expect(status.conditions.first?.status == "False")
         #expect(status.conditions.first?.message == "strategy misbehaving \(complaint)")
         task.cancel()

@@ -190,5 +190,5 @@ groups:
     for: 15m
     labels: {severity: warning}
     annotations:
-      summary: The strategy of the SchedulingPolicy, or its settings, are not in use or keep failing.
+      summary: The strategy of the SchedulingPolicy, or its settings, are not in use, or its calls keep failing.
       description: kubectl get schedulingpolicy -o wide shows the cause.

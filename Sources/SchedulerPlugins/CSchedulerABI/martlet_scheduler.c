@@ -38,3 +38,8 @@ _Static_assert(offsetof(struct martlet_scheduler_plugin, score_devices) == 144, 
 _Static_assert(offsetof(struct martlet_nodes, used) == 104, "layout of 1.4");
 _Static_assert(offsetof(struct martlet_pod, expected_usage) == 176, "layout of 1.4");
 _Static_assert(offsetof(struct martlet_scheduler_plugin, reads) == 152, "layout of 1.4");
+
+/* Layout of version 1.5. */
+_Static_assert(offsetof(struct martlet_nodes, annotation_count) == 128, "layout of 1.5");
+_Static_assert(offsetof(struct martlet_pod, cluster_label_count) == 216, "layout of 1.5");
+_Static_assert(offsetof(struct martlet_label_keys, annotations_of_pods) == 40, "layout of 1.5");

@@ -17,12 +17,15 @@ static const unsigned char text_gpu_sharing[] = {
 static const unsigned char text_usage[] = {
 #embed "../../../examples/strategies/usage.c" suffix(, 0)
 };
+static const unsigned char text_limits[] = {
+#embed "../../../examples/strategies/limits.c" suffix(, 0)
+};
 static const unsigned char text_makefile[] = {
 #embed "../../../examples/strategies/Makefile" suffix(, 0)
 };
 
 const char *strategy_template(enum strategy_file file) {
     static const unsigned char *const texts[] = {text_header, text_c, text_rust, text_gpu_sharing, text_usage,
-                                                 text_makefile};
+                                                 text_limits, text_makefile};
     return (const char *)texts[file];
 }

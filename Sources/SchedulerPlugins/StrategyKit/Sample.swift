@@ -46,7 +46,8 @@ public enum Sample {
             resource_count: 4, resource_names: nil, allocatable: allocatable.baseAddress,
             requested: requested.baseAddress, scoring_requested: requested.baseAddress,
             zone_of_node: zones.baseAddress, zone_count: 0, reserved: 0,
-            tied_pods: nil, devices: nil, mix: nil, labels: nil, label_count: 0, used: requested.baseAddress)
+            tied_pods: nil, devices: nil, mix: nil, labels: nil, label_count: 0, used: requested.baseAddress,
+            limits: nil, annotations: nil, annotation_count: 0)
         var spread = unsafe martlet_spread(
             size: UInt32(MemoryLayout<martlet_spread>.size), skew_max: 3, domain_count: 0,
             feasible_domain_count: 2, pod_weight: 1.3862943611198906, domain_of_node: nil,
@@ -64,7 +65,8 @@ public enum Sample {
                         notes: notes.baseAddress, is_replica: 0, crowded_node: -1, spread_scores: nil,
                         pod_affinity_scores: nil, node_affinity_scores: nil, taint_scores: nil, device_scores: nil,
                         host_scores: nil, device_counts: nil, device_shares: nil, labels: nil, label_count: 0,
-                        expected_usage: requests.baseAddress)
+                        expected_usage: requests.baseAddress, limits: nil, annotations: nil, annotation_count: 0,
+                        cluster_labels: nil, cluster_label_count: 0)
                     unsafe body(StrategyInput(&nodes, &pod))
                 }
             }

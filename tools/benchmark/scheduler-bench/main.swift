@@ -33,7 +33,7 @@ for strategy in chosen {
         print("\(padded(strategy, -12)) \(padded(workload.name, -31)) \(padded("\(rate)", 8))")
     }
 }
-print("strategy out of service at decision: \(host.failure?.reason ?? "never")")
+print("last failed call: \(host.failure?.reason ?? "none")")
 
 try printPauses()
 

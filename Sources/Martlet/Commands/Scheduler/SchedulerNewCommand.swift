@@ -24,12 +24,14 @@ extension SchedulerCommand {
             case minimal
             case gpuSharing = "gpu-sharing"
             case usage
+            case limits
 
             var template: strategy_file {
                 switch self {
                 case .minimal: strategy_c
                 case .gpuSharing: strategy_gpu_sharing
                 case .usage: strategy_usage
+                case .limits: strategy_limits
                 }
             }
         }
@@ -38,8 +40,8 @@ extension SchedulerCommand {
         @Option(help: "Language of the source file.") var language = Language.c
         @Option(
             help: ArgumentHelp(
-                "What to start from: minimal prefers free CPU. Only in C, gpu-sharing packs parts of GPUs, and usage "
-                    + "prefers idle CPU."))
+                "What to start from: minimal prefers free CPU. Only in C, gpu-sharing packs parts of GPUs, usage "
+                    + "prefers idle CPU, and limits reads limits, annotations and the pods of all namespaces."))
         var example = Example.minimal
 
         func validate() throws {

@@ -17,9 +17,10 @@
  *     threads, no files, no memory of earlier questions that would change an answer.
  *   - It answers within the host's time budget and stays inside the arrays.
  *
- * The host checks answers: scores are clamped, nodes that are not feasible are ignored. A strategy
- * that fails three times is replaced by the host's own, and is loaded again after a pause. If it
- * has a filter, pods get no node meanwhile.
+ * The host checks answers, and ignores nodes that are not feasible. A call fails if it returns an
+ * error or an invalid result, crashes or hangs. Without a score, its pod gets the scores of the
+ * default strategy. Without the filter's answer, its pod waits. After a crash or a hang, the host
+ * creates a new instance in a new process.
  *
  * Soft rules: pods have preferences, such as spreading over zones or avoiding a taint. The host adds
  * those that a strategy does not read to its scores, with kube-scheduler's weights, where the range
@@ -40,7 +41,7 @@
 /* "MSCH" as it stands in memory on a little-endian machine. */
 #define MARTLET_SCHEDULER_MAGIC 0x4843534DU
 #define MARTLET_SCHEDULER_ABI_MAJOR 1
-#define MARTLET_SCHEDULER_ABI_MINOR 4
+#define MARTLET_SCHEDULER_ABI_MINOR 5
 
 /* Scores run from 0, the worst, to this. */
 #define MARTLET_SCORE_MAX 1000000
@@ -64,11 +65,13 @@
 #define MARTLET_READS_MIX 128ULL        /* mix */
 /* Since 1.4: */
 #define MARTLET_READS_USAGE 256ULL /* used, expected_usage */
+/* Since 1.5: */
+#define MARTLET_READS_LIMITS 512ULL /* limits */
 
 /* A whole device. Parts of a device are counted in millionths. Since 1.3. */
 #define MARTLET_DEVICE_WHOLE 1000000
 
-/* Largest number of node labels, and of pod labels, that a strategy can select. Since 1.3. */
+/* Largest number of keys in each array of martlet_label_keys. Since 1.3. */
 #define MARTLET_LABELS_MAX 8
 
 /* Rows of `allocatable`, `requested` and `requests`. Extended resources follow in rows of their
@@ -125,7 +128,7 @@ struct martlet_mix {
     const int32_t *device_counts;
 };
 
-/* A label of nodes that the strategy has selected with `label_keys`. Since 1.3. */
+/* A label or annotation of nodes that the strategy has selected with `label_keys`. Since 1.3. */
 struct martlet_node_label {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -147,12 +150,13 @@ struct martlet_pod_label {
     uint32_t reserved;
     /* The pod's value, NUL-terminated. NULL if it lacks the label. */
     const char *value;
-    /* Pods on each node that have this value and the pod's namespace. NULL if value is. */
+    /* Pods on each node that have this value. In martlet_pod.labels, those of the pod's namespace
+     * that are not terminating; in martlet_pod.cluster_labels, all of them. NULL if value is. */
     const int32_t *pods_on_node;
 };
 
-/* The labels that a strategy reads. The keys are NUL-terminated, end at the first NULL, and live as
- * long as the instance. Since 1.3. */
+/* The labels and annotations that a strategy reads. The keys are NUL-terminated, end at the first
+ * NULL, and live as long as the instance. Since 1.3. */
 struct martlet_label_keys {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -161,6 +165,13 @@ struct martlet_label_keys {
     /* Arrays of MARTLET_LABELS_MAX elements, which the host has set to NULL. */
     const char **of_nodes;
     const char **of_pods;
+
+    /* Since 1.5: */
+
+    /* Labels of pods, which are counted across all namespaces. */
+    const char **of_pods_in_cluster;
+    const char **annotations_of_nodes;
+    const char **annotations_of_pods;
 };
 
 /* All nodes, as they stand at the moment of the question. Node i is element i of every array over
@@ -207,9 +218,18 @@ struct martlet_nodes {
 
     /* Rows cpu and memory: what each node really uses, according to the metrics API. Smoothed over
      * about a minute. A pod that has not been measured yet counts with its expected_usage from the
-     * moment at which it is placed. Without fresh metrics, this equals scoring_requested. After
-     * each measurement the host calls `score`, not `rescore`. */
+     * moment at which it is placed. No call precedes the first reading. Without fresh metrics, this
+     * equals scoring_requested. After each measurement the host calls `score`, not `rescore`. */
     const int64_t *used;
+
+    /* Since 1.5: */
+
+    /* Rows cpu, memory and ephemeral storage: the sum of martlet_pod.limits of each node's pods. */
+    const int64_t *limits;
+    /* One for each key of martlet_label_keys.annotations_of_nodes, in that order. */
+    const struct martlet_node_label *const *annotations;
+    /* Number of pointers in annotations. */
+    uint64_t annotation_count;
 };
 
 /* Keep pods of one kind apart over the domains of a topology, as far as possible. */
@@ -299,6 +319,21 @@ struct martlet_pod {
      * or else scoring_requests times the part of their requests that all measured pods use.
      * NULL in `order`. */
     const int64_t *expected_usage;
+
+    /* Since 1.5, and NULL in `order`: */
+
+    /* Its limits of cpu, memory and ephemeral storage, added up as its requests are. A container
+     * without a limit adds nothing. */
+    const int64_t *limits;
+    /* The value for each key of martlet_label_keys.annotations_of_pods, in that order:
+     * NUL-terminated, or NULL if the pod lacks the annotation. */
+    const char *const *annotations;
+    /* Number of pointers in annotations. */
+    uint64_t annotation_count;
+    /* One for each key of martlet_label_keys.of_pods_in_cluster, in that order. */
+    const struct martlet_pod_label *const *cluster_labels;
+    /* Number of pointers in cluster_labels. */
+    uint64_t cluster_label_count;
 };
 
 /* One part of a node's score, for people to read. */
@@ -422,7 +457,7 @@ struct martlet_scheduler_plugin {
      * MARTLET_OK: it is not. May be NULL. Since 1.1. */
     int32_t (*weights)(void *instance, struct martlet_weights *weights);
 
-    /* Selects labels of nodes and pods. Called once, after create. May be NULL. Since 1.3. */
+    /* Selects labels and annotations. Called once, after create. May be NULL. Since 1.3. */
     void (*label_keys)(void *instance, struct martlet_label_keys *keys);
     /* Called when a pod that needs devices has got its node. Writes a score for each of the node's
      * devices, starting with scores[0]. Within each pool, the host tries devices with higher scores

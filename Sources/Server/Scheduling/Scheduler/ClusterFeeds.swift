@@ -3,6 +3,7 @@ import Crashes
 import Kubernetes
 import Logging
 import SchedulerEngine
+import StrategyHost
 import Wire
 
 /// Watches all objects that decisions depend on.
@@ -14,8 +15,8 @@ struct ClusterFeeds: Sendable {
         name: { PodName($0.namespace, $0.name) }, describe: { Labels($0.spec.selector.map { ($0.key, $0.value) }) })
     private let budgets = ResourceFeed<PolicyV1.PodDisruptionBudget, PodName, DisruptionBudget>(
         name: { PodName($0.namespace, $0.name) }, describe: DisruptionBudget.init)
-    private let nodes = ResourceFeed<CoreV1.Node, String, NodeDescription>(
-        name: \.name, describe: NodeDescription.init)
+    private let nodes: ResourceFeed<CoreV1.Node, String, NodeDescription>
+    private let details: DetailSwitch
     private let namespaces = ResourceFeed<CoreV1.Namespace, String, Labels>(
         name: \.name, describe: { Labels(of: $0.metadata) })
     private let policies = ResourceFeed<
@@ -30,21 +31,37 @@ struct ClusterFeeds: Sendable {
     /// - Parameters:
     ///   - placesGroups: Whether the pods of a group are placed together.
     ///   - readsTemplates: Whether to watch the templates of claims for devices, which only questions need.
+    ///   - hasDetails: Whether to describe limits and annotations before ``requestDetails()``.
     ///   - strategy: Takes the place of the cluster's SchedulingPolicy.
     init(
         placesGroups: Bool = false, readsTemplates: Bool = false, rules: ResourceRules = ResourceRules(),
-        strategy: String? = nil, owners: OwnerFeeds? = nil
+        hasDetails: Bool = true, strategy: String? = nil, owners: OwnerFeeds? = nil
     ) {
         self.owners = owners
         let replicas: RecentReplicas = RecentReplicas()
+        let details = DetailSwitch(isOn: hasDetails)
+        self.details = details
+        nodes = ResourceFeed(
+            name: \.name,
+            describe: { node in
+                var description = NodeDescription(node)
+                if details.isOn { description.annotations = Labels(byKey: node.metadata.annotations) }
+                return description
+            })
         pods = ResourceFeed(
             name: { PodName($0.namespace, $0.name) },
-            describe: { $0.hasEnded ? nil : rules.described($0, known: replicas) }, forget: { replicas.forget($0) })
+            describe: { $0.hasEnded ? nil : rules.described($0, known: replicas, hasDetails: details.isOn) },
+            forget: { replicas.forget($0) })
         followsPolicy = strategy == nil
         if let strategy {
             let policy = MartletSchedulingV1.SchedulingPolicy {
                 $0.metadata.name = PolicyStatus.policyName
                 $0.spec.strategy = strategy
+                // Nothing stores whether a custom strategy has a filter, so pods wait if it cannot be loaded.
+                $0.status.active = MartletSchedulingV1.ActiveStrategy {
+                    $0.id = strategy
+                    $0.hasFilter = strategy != PluginHost.builtInID && PluginLoader.needsTrial(strategy)
+                }
             }
             policies.add(policy.tree)
         }
@@ -57,8 +74,7 @@ struct ClusterFeeds: Sendable {
         _ client: any APIClient, _ time: any TimeSource, _ logger: Logger, notify: @escaping @Sendable () -> Void
     ) async {
         await withDiscardingTaskGroup { group in
-            group.addTask { await nodes.run(client, time, logger, notify: notify) }
-            group.addTask { await pods.run(client, time, logger, notify: notify) }
+            group.addTask { await followNodesAndPods(client, time, logger, notify: notify) }
             group.addTask { await storage.run(client, time, logger, notify: notify) }
             group.addTask { await devices.run(client, time, logger, notify: notify) }
             group.addTask { await services.run(client, time, logger, notify: notify) }
@@ -69,6 +85,29 @@ struct ClusterFeeds: Sendable {
             if let podGroups { group.addTask { await podGroups.run(client, time, logger, notify: notify) } }
         }
     }
+
+    /// Lists them a second time when their details are requested.
+    private func followNodesAndPods(
+        _ client: any APIClient, _ time: any TimeSource, _ logger: Logger, notify: @escaping @Sendable () -> Void
+    ) async {
+        repeat {
+            await withDiscardingTaskGroup { group in
+                group.addTask { await nodes.run(client, time, logger, notify: notify) }
+                group.addTask { await pods.run(client, time, logger, notify: notify) }
+                guard !details.isOn else { return }
+                await details.waitForRequest()
+                group.cancelAll()
+            }
+            nodes.markOutdated()
+            pods.markOutdated()
+            details.turnOn()
+        } while !Task.isCancelled
+    }
+
+    func requestDetails() { details.request() }
+
+    /// Whether all nodes and pods have been described with their limits and annotations.
+    var hasDetails: Bool { details.isOn && !nodes.isOutdated && !pods.isOutdated }
 
     /// Whether all resources have been listed once.
     var isComplete: Bool {

@@ -39,6 +39,8 @@ final class EngineDriver {
         var members: [MemberLibraries]?
         /// The result of ``Output/readsUsageAt``.
         var usage: UsageReading?
+        /// Whether the nodes and pods, with these changes, have their limits and annotations.
+        var hasDetails = false
         /// The result of ``Output/consultation``.
         var advice: ExtenderAdvice?
         /// Rebalancing's use of the engine, after the changes and before the decisions.
@@ -61,6 +63,8 @@ final class EngineDriver {
         var request: StrategyPreparation.Request?
         /// When the metrics API should be read next; nil if no strategy needs it.
         var readsUsageAt: Duration?
+        /// Whether a strategy waits for ``Input/hasDetails``.
+        var needsDetails = false
         /// A pod to ask extenders about, for ``Input/advice``.
         var consultation: ExtenderQuery?
         /// The new status of the policy, if it has changed.
@@ -94,14 +98,21 @@ final class EngineDriver {
     private var isPreparing: Bool { !awaited.isEmpty }
     /// Whether the strategies of the first policy have been prepared. No pod is placed before.
     private var isPrepared = false
-    /// When the requested shadow began to work without a fault, according to the policy's status.
-    private var knownShadow: (sha256: String, faultlessSinceSeconds: Int64)?
+    /// Whether the strategy had a filter under the previous leader.
+    private var hadFilter = false
+    /// How the requested shadow has worked so far, according to the policy's status.
+    private var knownShadow: MartletSchedulingV1.ShadowComparison?
+    /// Waits here until the strategy may be called.
+    private var advice: ExtenderAdvice?
     private var unschedulable = UnschedulablePods()
     private var usage: UsageSampling = UsageSampling()
+    /// Until then, a filter waits for metrics, as the previous leader would have kept its last ones.
+    private var usageExpectedUntil: Duration = .zero
     private var generation = 0
     private var refusal: PluginRefusal?
     private var shadowRefusal: PluginRefusal?
     private var retry = StrategyRetry()
+    private var wasOutOfService = false
     private var members: [MemberLibraries] = []
     private var reported: PolicyStatus?
     private var reportedAt = Duration.zero
@@ -121,15 +132,15 @@ final class EngineDriver {
         self.time = time
         self.metrics = metrics
         host = PluginHost(
-            calls: calls, clock: { time.uptime }, wallSeconds: { time.now.seconds })
+            calls: calls, clock: { time.uptime }, wallSeconds: { time.now.seconds },
+            observer: { call in
+                metrics.record(
+                    SchedulerMetrics.PluginRun(
+                        plugin: call.strategy, point: call.isFilter ? .filter : .score, isSuccess: call.isSuccess),
+                    after: call.duration)
+            })
         engine = SchedulerEngine(
             .init(profiles: profiles, placesGroups: placesGroups, deviceSelectors: DeviceSelectors()), strategy: host)
-        host.observer = { call in
-            metrics.record(
-                SchedulerMetrics.PluginRun(
-                    plugin: call.strategy, point: call.isFilter ? .filter : .score, isSuccess: call.isSuccess),
-                after: call.duration)
-        }
     }
 
     func advance(_ input: Input) -> Output {
@@ -148,13 +159,16 @@ final class EngineDriver {
         members = input.members ?? members
         if let strategies = input.strategies { activate(strategies) }
         if let reading = input.usage { usage.add(reading, to: &engine, now: now) }
-        if engine.readsUsage { output.readsUsageAt = usage.nextAt } else { usage = UsageSampling() }
-        if let advice = input.advice, let step = engine.finishConsultation(advice, now: now) {
-            record(step, in: &output)
-        }
-        if let placementsMax = input.placementsMax, isPrepared || !isPreparing, engine.consultation == nil {
-            schedulePods(placementsMax, &output)
-            output.consultation = engine.consultation
+        requestInputs(input, &output)
+        advice = input.advice ?? advice
+        if host.canDecide, isPrepared || !isPreparing {
+            if let advice = advice.take(), let step = engine.finishConsultation(advice, now: now) {
+                record(step, in: &output)
+            }
+            if let placementsMax = input.placementsMax, engine.consultation == nil {
+                schedulePods(placementsMax, &output)
+                output.consultation = engine.consultation
+            }
         }
         promoteShadow(&output, now: now)
         output.report = changedPolicyStatus(&output, now: now)
@@ -162,6 +176,19 @@ final class EngineDriver {
         output.counts = engine.counts
         metrics.setUnschedulable(unschedulable.counts)
         return output
+    }
+
+    /// Asks for what the strategies read beyond the usual descriptions. They are not called until it has arrived.
+    private func requestInputs(_ input: Input, _ output: inout Output) {
+        if engine.readsUsage {
+            // The engine ignores the samples of nodes and pods that it does not know yet.
+            if input.placementsMax != nil { output.readsUsageAt = usage.nextAt }
+        } else {
+            usage = UsageSampling(expectedUntil: usageExpectedUntil)
+        }
+        output.needsDetails = host.readsDetails && !input.hasDetails
+        host.lacksUsage = usage.state == .awaited
+        host.lacksDetails = !input.hasDetails
     }
 
     private func schedulePods(_ placementsMax: Int, _ output: inout Output) {
@@ -213,47 +240,60 @@ extension EngineDriver {
         let wanted = RequestedStrategies(policy)
         guard wanted != requested else { return nil }
         if wanted.strategy != promotion?.strategy || !wanted.shadow.isEmpty { promotion = nil }
-        // Another member may have compared the same library before.
-        knownShadow = policy?.status.shadow.flatMap { shadow in
-            shadow.faultlessSince.map { (shadow.sha256, $0.seconds) }
-        }
         // The first policy after the start is the stored one, not a new choice of a user.
         let isChosenAnew = requested != nil
-        // Other settings begin a new comparison.
-        if isChosenAnew, wanted.shadowConfig != requested?.shadowConfig { knownShadow = nil }
+        if !isChosenAnew, let policy { resume(from: policy.status) }
+        let isOtherShadow: Bool = wanted.shadow != requested?.shadow || wanted.shadowConfig != requested?.shadowConfig
+        if isChosenAnew, isOtherShadow { knownShadow = nil }
         // The promotion of a new version of the active strategy changes no name.
         let isPromoted: Bool = promotion != nil && promoteAfter == nil && requested?.shadow == wanted.strategy
         if wanted.strategy != requested?.strategy || wanted.config != requested?.config || isPromoted {
             awaited.insert(.active)
         }
-        if wanted.shadow != requested?.shadow || wanted.shadowConfig != requested?.shadowConfig {
-            awaited.insert(.shadow)
-        }
+        if isOtherShadow { awaited.insert(.shadow) }
         requested = wanted
         retry = StrategyRetry()
         return request(for: wanted, withTrial: isChosenAnew)
     }
 
+    /// Continues with what the previous leader knew.
+    private func resume(from status: MartletSchedulingV1.SchedulingPolicyStatus) {
+        hadFilter = status.active?.hasFilter == true
+        knownShadow = status.shadow
+        let hadUsage: Bool = status.conditions.contains {
+            $0.type == UsageSampling.conditionType && $0.status != "False"
+        }
+        if hadFilter, hadUsage { usageExpectedUntil = time.uptime + UsageSampling.ageMax }
+    }
+
     private func request(for wanted: RequestedStrategies, withTrial: Bool) -> StrategyPreparation.Request {
         let ids = awaited.map { $0 == .active ? wanted.strategy : wanted.shadow }.filter { !$0.isEmpty }
-        let needsTrial = withTrial && ids.contains(where: PluginLoader.needsTrial)
+        // A trial protects a strategy that works. Without one, it could hold all pods because of a single one.
+        let needsTrial = withTrial && !host.isOutOfService && ids.contains(where: PluginLoader.needsTrial)
         return StrategyPreparation.Request(
             requested: wanted, roles: awaited, cluster: needsTrial ? engine.contents : nil)
     }
 
-    /// Loads what is not in use again, with a growing pause. A shadow that has failed in a comparison stays off, since
-    /// it could otherwise be promoted between two of its faults.
+    /// Loads what does not work again, with a growing pause. A library that is in use or has failed its trial is only
+    /// replaced by a new one.
     private func retryStrategies(_ output: inout Output, now: Duration) {
         guard let requested, !isPreparing else { return }
-        var unused: Set<StrategyCalls.Role> = []
-        if refusal != nil || host.failure != nil { unused.insert(.active) }
-        if shadowRefusal != nil { unused.insert(.shadow) }
-        guard !unused.isEmpty else { return }
+        if host.isOutOfService, !wasOutOfService { retry = StrategyRetry(dueAt: now) }
+        wasOutOfService = host.isOutOfService
+        var roles: Set<StrategyCalls.Role> = []
+        // While the strategy is its own shadow, a new library is meant for the shadow.
+        let mayBeReplaced: Bool = reported?.problem != nil && requested.shadow != requested.strategy
+        if refusal != nil || host.isOutOfService || mayBeReplaced { roles.insert(.active) }
+        if shadowRefusal != nil { roles.insert(.shadow) }
+        guard !roles.isEmpty else { return }
         let dueAt = retry.next(afterFailureAt: now)
         guard now >= dueAt else { return output.wake(at: dueAt) }
         retry.recordAttempt(now: now)
-        awaited = unused
-        output.request = request(for: requested, withTrial: true)
+        awaited = roles
+        var request = request(for: requested, withTrial: true)
+        if !host.isOutOfService { request.knownDigests[.active] = refusal.map(\.triedDigest) ?? host.active.sha256 }
+        request.knownDigests[.shadow] = shadowRefusal?.triedDigest
+        output.request = request
     }
 
     /// Uses strategies from the next decision on.
@@ -261,24 +301,32 @@ extension EngineDriver {
         // The policy may name others by now.
         guard strategies.requested == requested else { return }
         awaited.subtract(strategies.roles)
-        (isPrepared, lastDifference) = (true, nil)
+        let isFirst: Bool = !exchange(&isPrepared, with: true)
         switch strategies.results[.active] {
         case .success(let strategy):
             refusal = nil
+            lastDifference = nil
+            wasOutOfService = false
             host.activate(strategy)
-        case .failure(let error): refusal = error
+        case .failure(let error):
+            refusal = error
+            if isFirst { host.fallBack(hasFilter: hadFilter) }
         case nil: break
         }
-        guard strategies.roles.contains(.shadow) else { return }
-        shadowRefusal = nil
-        var shadow: (any PluginStrategy)?
         switch strategies.results[.shadow] {
-        case .success(let strategy): shadow = strategy
-        case .failure(let error): shadowRefusal = error
-        case nil: break
+        case .success(let shadow): setShadow(shadow, refusal: nil)
+        case .failure(let error): setShadow(nil, refusal: error)
+        case nil: if strategies.requested.shadow.isEmpty { setShadow(nil, refusal: nil) }
         }
-        let since = knownShadow?.sha256 == shadow?.sha256 ? knownShadow?.faultlessSinceSeconds : nil
-        host.setShadow(shadow, faultlessSinceSeconds: since)
+    }
+
+    private func setShadow(_ shadow: (any PluginStrategy)?, refusal: PluginRefusal?) {
+        shadowRefusal = refusal
+        lastDifference = nil
+        let known = knownShadow?.sha256 == shadow?.sha256 ? knownShadow : nil
+        host.setShadow(
+            shadow, faultlessSinceSeconds: known?.faultlessSince?.seconds,
+            failedCalls: min(max(known?.failedCalls ?? 0, 0), Int(Int32.max)))
     }
 
     /// Promotes the shadow when it has worked long enough.
@@ -304,17 +352,21 @@ extension EngineDriver {
             requested.strategy, loaded: host.active.id == requested.strategy ? host.active.sha256 : nil, members)
         libraries.add(requested.shadow, loaded: host.shadow?.sha256, members)
         let report = PolicyStatus(
-            generation: generation, active: host.active, refusal: refusal.map(host.explained) ?? host.failure,
-            shadow: host.shadow, shadowRefusal: shadowRefusal ?? host.shadowFailure, lastDifference: lastDifference,
+            generation: generation, active: host.active, failedCalls: host.failedCalls?.count ?? 0,
+            problem: StrategyProblem(ofStrategyIn: host, refusal: refusal, now: now), shadow: host.shadow,
+            shadowProblem: StrategyProblem(ofShadowIn: host, refusal: shadowRefusal), lastDifference: lastDifference,
             promotion: host.active.id == promotion?.strategy ? promotion : nil, libraries: libraries,
-            usage: usage.state)
+            usage: engine.readsUsage ? usage.state : nil)
+        if let failed = host.failedCalls, case let end = failed.lastAt + StrategyProblem.failureLifetime, now < end {
+            output.wake(at: end)
+        }
         guard report != reported else { return nil }
         if report.withoutCounters == reported?.withoutCounters, now < reportedAt + Self.reportInterval {
             output.wake(at: reportedAt + Self.reportInterval)
             return nil
         }
         (reported, reportedAt) = (report, now)
-        metrics.setUnusedStrategies((active: report.refusal != nil, shadow: report.shadowRefusal != nil))
+        metrics.setUnusedStrategies((active: report.problem != nil, shadow: report.shadowProblem != nil))
         return report
     }
 }

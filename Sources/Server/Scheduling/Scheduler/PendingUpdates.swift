@@ -9,6 +9,8 @@ struct PendingUpdates<Name: Hashable & Sendable, Description: Sendable>: Sendabl
 
     /// Whether a list has been completed once.
     private(set) var isComplete = false
+    /// Whether the objects are about to be listed again, for other descriptions.
+    var isOutdated = false
     private var known: Set<Name> = []
     /// Known objects that the list in progress has not contained yet.
     private var unlisted: Set<Name> = []
@@ -33,6 +35,7 @@ struct PendingUpdates<Name: Hashable & Sendable, Description: Sendable>: Sendabl
     mutating func endList() {
         for name in unlisted { remove(name) }
         isComplete = true
+        isOutdated = false
     }
 
     /// Removes and returns all updates, at most one for each object.

@@ -11,10 +11,10 @@ struct PolicyStatus: StatusWrite, Equatable {
 
     var generation: Int
     var active: PluginHost.Active
-    /// Why the policy's strategy is not in use.
-    var refusal: PluginRefusal?
+    var failedCalls: Int = 0
+    var problem: StrategyProblem?
     var shadow: PluginHost.Shadow?
-    var shadowRefusal: PluginRefusal?
+    var shadowProblem: StrategyProblem?
     var lastDifference: ShadowDifference?
     /// The shadow that became the strategy, until the policy names another.
     var promotion: ShadowPromotion?
@@ -33,6 +33,12 @@ struct PolicyStatus: StatusWrite, Equatable {
         status.shadow?.decisions = 0
         status.shadow?.differences = 0
         status.shadow?.otherNode = nil
+        status.failedCalls = 0
+        // These change with each call that fails.
+        status.problem?.message = ""
+        status.shadowProblem?.message = ""
+        status.shadow?.failedCalls = 0
+        status.shadow?.faultlessSinceSeconds = 0
         return status
     }
 
@@ -44,6 +50,8 @@ struct PolicyStatus: StatusWrite, Equatable {
             $0.version = active.version
             $0.sha256 = active.sha256
             $0.since = Timestamp(seconds: active.sinceSeconds)
+            $0.hasFilter = active.hasFilter
+            $0.failedCalls = failedCalls
         }
         policy.status.shadow = shadow.map { shadow in
             MartletSchedulingV1.ShadowComparison {
@@ -52,6 +60,7 @@ struct PolicyStatus: StatusWrite, Equatable {
                 $0.differences = shadow.differences
                 $0.faultlessSince = Timestamp(seconds: shadow.faultlessSinceSeconds)
                 $0.sha256 = shadow.sha256
+                $0.failedCalls = shadow.failedCalls
                 $0.lastDifference = lastDifference.map { difference in
                     MartletSchedulingV1.ShadowDifference {
                         ($0.pod, $0.node) = ("\(difference.pod)", difference.node)
@@ -60,12 +69,12 @@ struct PolicyStatus: StatusWrite, Equatable {
                 }
             }
         }
-        set("Active", refusal, in: &policy, now)
+        set("Active", problem, in: &policy, now)
         writePromotion(into: &policy, now)
-        if shadow == nil && shadowRefusal == nil {
+        if shadow == nil && shadowProblem == nil {
             policy.status.conditions.removeAll { $0.type == "ShadowActive" }
         } else {
-            set("ShadowActive", shadowRefusal, in: &policy, now)
+            set("ShadowActive", shadowProblem, in: &policy, now)
         }
         writeUsage(into: &policy, now)
         policy.status.libraries = libraries.libraries
@@ -77,22 +86,26 @@ struct PolicyStatus: StatusWrite, Equatable {
     }
 
     private func set(
-        _ type: String, _ refusal: PluginRefusal?,
+        _ type: String, _ problem: StrategyProblem?,
         in policy: inout MartletSchedulingV1.SchedulingPolicy, _ now: Timestamp
     ) {
         set(
             MetaV1.Condition {
                 $0.type = type
-                $0.status = refusal == nil ? "True" : "False"
-                $0.reason = refusal == nil ? "Loaded" : "Refused"
-                $0.message = refusal?.reason ?? ""
+                $0.status = problem == nil ? "True" : "False"
+                $0.reason = problem?.reason ?? "Loaded"
+                $0.message = problem?.message ?? ""
             }, in: &policy, now)
     }
 
     private func writeUsage(into policy: inout MartletSchedulingV1.SchedulingPolicy, _ now: Timestamp) {
-        var condition = MetaV1.Condition { $0.type = "UsageAvailable" }
+        var condition = MetaV1.Condition { $0.type = UsageSampling.conditionType }
         switch usage {
         case nil: return policy.status.conditions.removeAll { $0.type == condition.type }
+        case .awaited:
+            condition.status = "Unknown"
+            condition.reason = "NotReadYet"
+            condition.message = "no strategy that reads usage is called before the first reading"
         case .fresh:
             condition.status = "True"
             condition.reason = "Measured"

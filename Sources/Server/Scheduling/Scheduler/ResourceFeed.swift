@@ -31,6 +31,11 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
     /// Whether all objects have been listed once.
     var isComplete: Bool { updates.withLock { $0.isComplete } }
 
+    /// Whether no list has been completed since ``markOutdated()``.
+    var isOutdated: Bool { updates.withLock { $0.isOutdated } }
+
+    func markOutdated() { updates.withLock { $0.isOutdated = true } }
+
     /// Whether an optional resource counts as empty because it cannot be listed. Such a list has no revision.
     var isUnreadable: Bool { isComplete && revision == ResourceVersion(0) }
 

@@ -169,7 +169,7 @@ public final class SchedulerMetrics: Sendable {
                 "scheduler_pending_pods", .gauge, "Pods without a node, by the queue in which they wait.", pendingPods),
             MetricFamily(
                 "martlet_scheduler_strategy_unused", .gauge,
-                "Whether the strategy or the shadow of the SchedulingPolicy was rejected or has failed.", unused),
+                "Whether the strategy or the shadow of the SchedulingPolicy was rejected, or its calls fail.", unused),
             MetricFamily(
                 "scheduler_unschedulable_pods", .gauge,
                 "Pods that found no node at their last attempt, by each plugin that is a reason.", reasons),

@@ -43,7 +43,8 @@ final class SchedulingSession: Sendable {
         self.profiles = profiles
         self.members = members
         followsPolicy = configuration.strategy == nil
-        feeds = ClusterFeeds(placesGroups: placesGroups, rules: configuration.rules, strategy: configuration.strategy)
+        feeds = ClusterFeeds(
+            placesGroups: placesGroups, rules: configuration.rules, hasDetails: false, strategy: configuration.strategy)
         writer = SchedulingWriter(
             client: client,
             events: ProfileEvents(client: client, profiles: profiles.keys, time: time, logger: logger),
@@ -94,6 +95,7 @@ final class SchedulingSession: Sendable {
                     return await abandonThread(&progress, notifications)
                 }
                 record(output, since: began)
+                if output.needsDetails { feeds.requestDetails() }
                 for work in progress.work(for: output) {
                     group.addTask { [self] in
                         if let completion = await perform(work, since: began) { complete(completion, notify) }
@@ -109,7 +111,9 @@ final class SchedulingSession: Sendable {
     private func advance(_ progress: inout SchedulingProgress) async -> EngineDriver.Output? {
         // What completes the lists is then among the updates.
         let isComplete = feeds.isComplete
+        let hasDetails = feeds.hasDetails
         var input = feeds.drain(&progress.volumes)
+        input.hasDetails = hasDetails
         input.members = changedMembers.withLock { $0.take() }
         progress.complete(&input, isListed: isComplete, now: time.uptime)
         rebalancing.exchange(&input, isListed: isComplete, volumes: progress.volumes)
@@ -219,7 +223,9 @@ final class SchedulingSession: Sendable {
 
     private func publish(_ report: PolicyStatus) async -> Bool {
         guard followsPolicy else {
-            if let refusal = report.refusal { logger.error("the strategy of --strategy is not used: \(refusal)") }
+            if let problem = report.problem {
+                logger.error("the strategy of --strategy does not work: \(problem.message)")
+            }
             return true
         }
         return await writer.publish(report)

@@ -132,8 +132,8 @@ struct SchedulingWriter: Sendable {
                 return changed != nil
             }
             guard let changed else { return true }
-            for refusal in [report.refusal, report.shadowRefusal].compactMap({ $0 }) {
-                events.record(EventNote(.warning, about: changed, "StrategyNotUsed", refusal.reason))
+            for problem in [report.problem, report.shadowProblem].compactMap({ $0 }) {
+                events.record(EventNote(.warning, about: changed, "StrategyNotUsed", problem.message))
             }
         } catch  where error.isNotFound || Task.isCancelled {
             // The policy was deleted, or the scheduler is stopping.

@@ -29,11 +29,12 @@ struct ShadowPromotion: Equatable, Sendable {
 
     /// Returns how long the shadow must still work without a fault; zero if it may take over.
     ///
-    /// - Returns: nil if it has not been compared yet.
+    /// - Returns: nil if it has not been compared yet, or if a call has failed. It would otherwise be promoted between
+    ///   two of its failures.
     static func wait(
         _ shadow: PluginHost.Shadow, promoteAfter: Duration, nowSeconds: Int64
     ) -> Duration? {
-        guard shadow.decisions > 0 else { return nil }
+        guard shadow.decisions > 0, shadow.failedCalls == 0 else { return nil }
         return max(promoteAfter - .seconds(nowSeconds - shadow.faultlessSinceSeconds), .zero)
     }
 

@@ -10,6 +10,8 @@ package struct RequestedStrategies: Equatable, Sendable {
     var config: [UInt8]?
     var shadow: String
     var shadowConfig: [UInt8]?
+    /// For the strategy in use: whether the policy's status says that it has a filter.
+    var hasFilter: Bool = false
 
     init(_ policy: MartletSchedulingV1.SchedulingPolicy?) {
         let spec = policy?.spec ?? MartletSchedulingV1.SchedulingPolicySpec()
@@ -25,7 +27,7 @@ struct PreparedStrategies: Sendable {
     var requested: RequestedStrategies
     /// The other role keeps what it has.
     var roles: Set<StrategyCalls.Role>
-    /// Has no entry for a shadow that the policy does not name.
+    /// Has no entry for a known library, nor for a shadow that the policy does not name.
     var results: [StrategyCalls.Role: Result<any PluginStrategy, PluginRefusal>] = [:]
 }
 
@@ -38,6 +40,8 @@ struct StrategyPreparation: Sendable {
         var roles: Set<StrategyCalls.Role>
         /// The cluster on which the strategies are tried; nil if they need no trial.
         var cluster: ClusterContents?
+        /// SHA-256 of libraries that are not loaded again, because they are in use or have failed their trial.
+        var knownDigests: [StrategyCalls.Role: String] = [:]
     }
 
     let plugins: PluginLoader
@@ -59,15 +63,16 @@ struct StrategyPreparation: Sendable {
 
     private func load(
         _ id: String, _ config: [UInt8]?, _ role: StrategyCalls.Role, _ request: Request
-    ) async -> Result<any PluginStrategy, PluginRefusal> {
+    ) async -> Result<any PluginStrategy, PluginRefusal>? {
         if let hung, hung.role == role, hung.requested == request.requested { return .failure(.hung(id, role)) }
         guard HungThreads.count < HungThreads.countMax else { return .failure(.tooManySilent(id)) }
         let calls = StrategyCalls()
         let thread = WatchedThread { [plugins] in plugins }
         defer { thread.end() }
-        let result = await thread.perform { [time] plugins -> Result<any PluginStrategy, PluginRefusal> in
+        let result = await thread.perform { [time] plugins -> Result<any PluginStrategy, PluginRefusal>? in
             defer { calls.end() }
             do throws(PluginRefusal) {
+                if let known = request.knownDigests[role], try plugins.digest(of: id) == known { return nil }
                 if let cluster = request.cluster {
                     try plugins.tryContained(id, config: config, on: cluster) { time.uptime }
                 }

@@ -1,4 +1,4 @@
-/// When strategies that are not in use are loaded again. Has no clock.
+/// When strategies that were rejected, or whose calls fail, are loaded again. Has no clock.
 struct StrategyRetry {
     private static let pauses: ClosedRange<Duration> = .seconds(5)...Duration.seconds(300)
 
@@ -6,6 +6,9 @@ struct StrategyRetry {
     /// Nil unless a strategy has failed since the last attempt.
     private var dueAt: Duration?
     private var triedAt: Duration?
+
+    /// - Parameter dueAt: The first attempt; nil for the shortest pause after the first failure.
+    init(dueAt: Duration? = nil) { self.dueAt = dueAt }
 
     /// Returns when to try again. A strategy that has worked for twice the longest pause starts with the shortest.
     mutating func next(afterFailureAt now: Duration) -> Duration {

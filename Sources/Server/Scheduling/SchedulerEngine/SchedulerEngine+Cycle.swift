@@ -107,8 +107,10 @@ extension SchedulerEngine {
     }
 
     /// Whether the strategy decides about a class. It replaces the scores of one profile only.
-    func isUpToStrategy(_ podClass: PodClass) -> Bool {
-        podClass.key.schedulerName == configuration.strategyProfile && !strategy.followsProfile
+    func isUpToStrategy(_ podClass: PodClass) -> Bool { hasStrategyProfile(podClass) && !strategy.followsProfile }
+
+    func hasStrategyProfile(_ podClass: PodClass) -> Bool {
+        podClass.key.schedulerName == configuration.strategyProfile
     }
 
     /// Returns the weights of Kubernetes' scores for a class; nil if the strategy scores the nodes.
@@ -177,11 +179,15 @@ extension SchedulerEngine {
     }
 
     mutating func search(for entry: PodEntry) -> SearchResult {
+        let isObserved: Bool = consultShadow(about: entry.podClass)
+        let result: SearchResult = selectNode(for: entry)
+        if isObserved, case .found(let node) = result { strategy.didSelect(node) }
+        return result
+    }
+
+    private mutating func selectNode(for entry: PodEntry) -> SearchResult {
         if let node = onlyNode(for: entry.podClass) { return .found(node) }
-        if entry.nominatedNode == nil, let node = bestOfRanking(entry.podClass) {
-            if strategy.observes { observe(node, entry.podClass, evaluate(entry.podClass)) }
-            return .found(node)
-        }
+        if entry.nominatedNode == nil, let node = bestOfRanking(entry.podClass) { return .found(node) }
         let cache = evaluate(entry.podClass)
         guard cache.devices?.failure == nil,
             let node = nominatedNode(of: entry, cache) ?? bestNode(for: entry.podClass, cache)
@@ -231,11 +237,8 @@ extension SchedulerEngine {
     }
 
     private mutating func bestNode(for pod: PodClass, _ cache: ClassCache) -> Int? {
-        guard narrow(pod, cache), let scores = totals(pod, cache),
-            let node = hostSelector.selectHost(scores, cache.feasible, count: table.slotCount)
-        else { return nil }
-        if strategy.observes { observe(node, pod, cache) }
-        return node
+        guard narrow(pod, cache), let scores = totals(pod, cache) else { return nil }
+        return hostSelector.selectHost(scores, cache.feasible, count: table.slotCount)
     }
 
     /// Finds the best node without looking at all; nil if no node is feasible, or the class has rules that need that.

@@ -35,6 +35,7 @@ extension SchedulerEngine {
         guard let asked = consultation.take(), let entry = pods[asked.pod], entry.description.uid == asked.uid,
             entry.nodeName == nil, !entry.description.isBeingDeleted
         else { return nil }
+        adoptStrategy()
         // A change of the pod may have put it into the queue again.
         detach(entry)
         if advice.failure == nil, let node = bestNode(for: entry, advice) {
@@ -47,14 +48,18 @@ extension SchedulerEngine {
         attach(entry, now: now, because: .attemptFailure)
         let counts: [String: Int] = advice.reasons.values.reduce(into: [:]) { $0[$1, default: 0] += 1 }
         let reasons: String = counts.map { "\($1) \($0)" }.sorted().joined(separator: ", ")
+        let hasStrategyFailed: Bool = advice.failure == nil && entry.podClass.cache?.hasStrategyFailed == true
+        let failure: String? = hasStrategyFailed ? RejectionText.strategyFailed : advice.failure
         let message = "0/\(table.nodeCount) nodes are available\(reasons.isEmpty ? "" : ": \(reasons)")."
         return .reject(
             Rejection(
-                pod: asked.pod, uid: asked.uid, message: advice.failure ?? message, isError: advice.failure != nil,
+                pod: asked.pod, uid: asked.uid, message: failure ?? message, isError: failure != nil,
                 schedulerName: entry.description.schedulerName))
     }
 
     private mutating func bestNode(for entry: PodEntry, _ advice: ExtenderAdvice) -> Int? {
+        // Its decision is not compared, because it would lack the extenders' scores.
+        _ = consultShadow(about: entry.podClass)
         let cache = evaluate(entry.podClass)
         guard cache.devices?.failure == nil, narrow(entry.podClass, cache), let own = totals(entry.podClass, cache)
         else {

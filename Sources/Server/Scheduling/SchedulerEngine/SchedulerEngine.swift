@@ -391,7 +391,11 @@ extension SchedulerEngine {
 
     /// Compares pods by further labels, which a selector reads.
     mutating func addRelevantLabels(_ keys: some Collection<String>) {
-        guard relevantLabels.add(keys) else { return }
+        if relevantLabels.add(keys) { reclassifyAll() }
+    }
+
+    /// Gives each pod the class that ``relevantLabels`` defines.
+    mutating func reclassifyAll() {
         for entry in pods.values {
             let key = PodClassKey(entry.description, relevantLabels)
             guard key != entry.podClass.key else { continue }

@@ -46,9 +46,10 @@ public import SchedulerEngine
         weights = unsafe Self.weights(table, instance)
         reads = unsafe Self.reads(table, instance)
         labelKeys = unsafe Self.labelKeys(table, instance)
-        if let key = (labelKeys.ofNodes + labelKeys.ofPods).first(where: { !Self.isLabelKey($0) }) {
+        if let key = labelKeys.lists.joined().first(where: { !Self.isLabelKey($0) }) {
             throw PluginRefusal(
-                id: image.id, reason: "strategy \(image.id) selects \"\(key)\", which is not a label key")
+                id: image.id,
+                reason: "strategy \(image.id) selects \"\(key)\", which is not a label key")
         }
         guard let selfTest = unsafe table.self_test else { return }
         let tested = unsafe selfTest(instance, &error, UInt64(error.count - 1))
@@ -85,11 +86,13 @@ public import SchedulerEngine
     {
         guard let ask = unsafe table.label_keys else { return LabelKeys() }
         let count = Int(MARTLET_LABELS_MAX)
-        let slots = UnsafeMutablePointer<UnsafePointer<CChar>?>.allocate(capacity: 2 * count)
+        let slots = UnsafeMutablePointer<UnsafePointer<CChar>?>.allocate(capacity: LabelKeys.listCount * count)
         defer { unsafe slots.deallocate() }
-        unsafe slots.initialize(repeating: nil, count: 2 * count)
+        unsafe slots.initialize(repeating: nil, count: LabelKeys.listCount * count)
         var keys = unsafe martlet_label_keys(
-            size: UInt32(MemoryLayout<martlet_label_keys>.size), reserved: 0, of_nodes: slots, of_pods: slots + count)
+            size: UInt32(MemoryLayout<martlet_label_keys>.size), reserved: 0, of_nodes: slots, of_pods: slots + count,
+            of_pods_in_cluster: slots + 2 * count, annotations_of_nodes: slots + 3 * count,
+            annotations_of_pods: slots + 4 * count)
         unsafe ask(instance, &keys)
         func texts(from start: Int) -> [String] {
             var texts: [String] = []
@@ -98,7 +101,7 @@ public import SchedulerEngine
             }
             return texts
         }
-        return LabelKeys(ofNodes: texts(from: 0), ofPods: texts(from: count))
+        return LabelKeys { texts(from: $0 * count) }
     }
 
     /// Checks the length and the characters only.
@@ -121,7 +124,8 @@ public import SchedulerEngine
     private static func reads(_ table: martlet_scheduler_plugin, _ instance: UnsafeMutableRawPointer?) -> UInt64 {
         if unsafe table.abi_minor < 3 { return unsafe table.capabilities & (MARTLET_READS_SOFT_RULES - 1) }
         if unsafe table.abi_minor < 4 { return unsafe table.capabilities & (MARTLET_READS_USAGE - 1) }
-        return unsafe table.reads?(instance, table.capabilities) ?? table.capabilities
+        let reads: UInt64 = unsafe table.reads?(instance, table.capabilities) ?? table.capabilities
+        return unsafe table.abi_minor < 5 ? reads & (MARTLET_READS_LIMITS - 1) : reads
     }
 
     public var narrows: Bool { unsafe image.table.filter != nil }
@@ -144,16 +148,6 @@ public import SchedulerEngine
             if answer != MARTLET_ASK_AGAIN { return answer == MARTLET_OK }
         }
         return unsafe table.score(instance, input.nodes, input.pod, input.scores)
-            == MARTLET_OK
-    }
-
-    public func score(
-        _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>,
-        notes: UnsafeMutablePointer<Int32>
-    ) -> Bool {
-        var pod = unsafe input.pod.pointee
-        unsafe pod.notes = unsafe notes
-        return unsafe image.table.score(instance, input.nodes, &pod, scores)
             == MARTLET_OK
     }
 

@@ -7,6 +7,8 @@ public struct PluginRefusal: Error, Equatable, Sendable, CustomStringConvertible
     /// The strategy's id, as requested.
     public let id: String
     public let reason: String
+    /// SHA-256 of the library, if it has failed its trial.
+    public internal(set) var triedDigest: String?
 
     public var description: String { reason }
 }

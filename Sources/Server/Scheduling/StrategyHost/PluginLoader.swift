@@ -68,11 +68,17 @@ public struct PluginLoader: Sendable {
             throw PluginRefusal(
                 id: id,
                 reason: "strategy \(id) \(fault) when it is tried, so it is not used; "
-                    + "choose another strategy, or install a library that works")
+                    + "choose another strategy, or install a library that works", triedDigest: strategy.sha256)
         }
-        // It may be made for nodes or pods that only one of the two clusters has.
-        if report.placesNothing, placed ?? 0 == 0 { throw .placesNothing(id) }
+        // It may be made for nodes or pods that only one of the two clusters has, or for details, which both may lack.
+        guard report.placesNothing, placed ?? 0 == 0, !strategy.readsDetails else { return }
+        var refusal: PluginRefusal = .placesNothing(id)
+        refusal.triedDigest = strategy.sha256
+        throw refusal
     }
+
+    /// Returns the SHA-256 of a strategy's library, without loading it.
+    public func digest(of id: String) throws(PluginRefusal) -> String { try file(of: id).sha256 }
 
     func path(of id: String) -> String {
         let own = "\(directory)/libmartlet-\(id).so"

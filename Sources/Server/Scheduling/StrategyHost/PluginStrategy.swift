@@ -1,3 +1,4 @@
+internal import CSchedulerABI
 public import SchedulerEngine
 
 /// A strategy from a library. Its code runs in this process or in one of its own.
@@ -30,10 +31,6 @@ public protocol PluginStrategy: AnyObject, Sendable {
     func narrow(_ input: StrategyInput, _ feasible: UnsafeMutablePointer<UInt8>) -> Bool
     /// Computes all scores, or only those of changed nodes if the strategy supports that.
     func score(_ input: StrategyInput) -> Bool
-    /// Computes all scores for a shadow strategy. It has notes of its own, apart from those of the active one.
-    func score(
-        _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>, notes: UnsafeMutablePointer<Int32>
-    ) -> Bool
     /// Writes `pods.count` indices. - Returns: Whether the strategy succeeded.
     func order(_ pods: WaitingPods, into order: UnsafeMutablePointer<UInt32>) -> Bool
     /// Writes a score for each of the node's `count` devices. - Returns: Whether the strategy succeeded.
@@ -41,4 +38,17 @@ public protocol PluginStrategy: AnyObject, Sendable {
         -> Bool
     /// Returns the parts of one feasible node's score; nil if the strategy does not provide them.
     func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]?
+    /// Returns a new instance of the same library, with the same configuration, after a ``fault``.
+    func restarted() throws(PluginRefusal) -> any PluginStrategy
+}
+
+extension PluginStrategy {
+    /// Only a process of its own can have a fault.
+    public func restarted() throws(PluginRefusal) -> any PluginStrategy { self }
+
+    /// Whether it reads limits or annotations.
+    var readsDetails: Bool {
+        reads & MARTLET_READS_LIMITS != 0 || !labelKeys.annotationsOfNodes.isEmpty
+            || !labelKeys.annotationsOfPods.isEmpty
+    }
 }

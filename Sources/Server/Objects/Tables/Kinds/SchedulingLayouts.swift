@@ -99,7 +99,7 @@ extension MartletSchedulingV1.PodPlacement {
 }
 
 extension MartletSchedulingV1.SchedulingPolicy {
-    /// The condition that says why its strategy, or else its shadow, is not in use.
+    /// The condition that says why its strategy, or else its shadow, is not in use or fails.
     fileprivate var problem: MetaV1.Condition? {
         ["Active", "ShadowActive"].compactMap { type in
             status.conditions.first { $0.type == type && $0.status == "False" }
@@ -110,6 +110,7 @@ extension MartletSchedulingV1.SchedulingPolicy {
         guard status.observedGeneration == metadata.generation else { return "Pending" }
         guard let problem else { return "InEffect" }
         guard problem.type == "Active" else { return "ShadowRefused" }
+        guard problem.reason != "CallsFailed" else { return "Failing" }
         return status.active?.id == "built-in" ? "Fallback" : "Refused"
     }
 }

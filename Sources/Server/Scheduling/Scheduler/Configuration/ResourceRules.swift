@@ -8,8 +8,9 @@ struct ResourceRules: Sendable {
     /// By scheduler name: extended resources, and the domains of such, that NodeResourcesFit ignores.
     var ignored: [String: Set<String>] = [:]
 
-    func described(_ pod: CoreV1.Pod, known: RecentReplicas) -> PodWithClaims {
+    func described(_ pod: CoreV1.Pod, known: RecentReplicas, hasDetails: Bool = true) -> PodWithClaims {
         var described = PodWithClaims(pod, known: known)
+        if hasDetails { described.pod.details = PodDetails(pod) }
         guard !extenders.isEmpty || !ignored.isEmpty else { return described }
         described.pod.needsExtenders = extenders.contains {
             ($0.filterVerb ?? $0.prioritizeVerb) != nil && $0.manages(pod)

@@ -62,14 +62,14 @@ final class AdvisorEngine {
         guard wanted != strategy || wantedDigest != digest else { return }
         strategy = wanted
         digest = wantedDigest
-        needsLoading = true
+        needsLoading = wanted.strategy != PluginHost.builtInID
         hasTriedLoading = false
-        host.activate(nil)
+        host.fallBack(hasFilter: wanted.hasFilter)
     }
 
-    /// A strategy that has failed for one pod, or was not installed yet, is tried again for the next explanation.
+    /// A strategy that could not be loaded is tried again for the next explanation.
     private func activateStrategy() {
-        guard needsLoading || host.failure != nil else { return }
+        guard needsLoading || host.isOutOfService && strategy.strategy != PluginHost.builtInID else { return }
         do throws(PluginRefusal) {
             host.activate(try load(strategy.strategy, strategy.config))
             needsLoading = false
@@ -79,8 +79,7 @@ final class AdvisorEngine {
         }
     }
 
-    private func load(_ id: String, _ config: [UInt8]?) throws(PluginRefusal) -> (any PluginStrategy)? {
-        if id == PluginHost.builtInID { return nil }
+    private func load(_ id: String, _ config: [UInt8]?) throws(PluginRefusal) -> any PluginStrategy {
         guard mayLoad else { throw .tooManySilent(id) }
         defer { calls.end() }
         return try plugins.loadContained(id, config: config) { _ throws(PluginRefusal) in calls.begin(.active) }
@@ -107,7 +106,7 @@ final class AdvisorEngine {
         var message = pod.demand.obstacle ?? pod.waitsForClaims
         if pod.isGated { message = message ?? "the pod has scheduling gates" }
         guard pod.nodeName != nil || message != nil || pod.isBeingDeleted else {
-            return explanation(of: name).map { status($0, of: pod, message) }
+            return status(of: pod, message)
         }
         // Its own requests and labels do not count against it.
         var asked = pod.nodeName == nil ? pod.successor : volumes.successor(of: pod)
@@ -124,23 +123,17 @@ final class AdvisorEngine {
             for entry in claims { engine.update(deviceClaim: entry.claim, named: entry.name, now: time.uptime) }
             engine.upsert(pod, now: time.uptime)
         }
-        return explanation(of: name).map { status($0, of: pod, message) }
+        return status(of: pod, message)
     }
 
-    private func explanation(of name: PodName) -> PlacementExplanation? {
-        let active: String = host.active.id
-        let explanation = engine.explain(name)
-        // A strategy that fails halfway leaves incomplete scores.
-        return host.active.id == active ? explanation : engine.explain(name)
-    }
-
-    private func status(
-        _ explanation: PlacementExplanation, of pod: PodDescription, _ message: String?
-    ) -> MartletSchedulingV1.PodPlacementStatus {
+    private func status(of pod: PodDescription, _ message: String?) -> MartletSchedulingV1.PodPlacementStatus? {
+        let failedBefore: Int? = host.failedCalls?.count
+        guard let explanation = engine.explain(pod.name) else { return nil }
+        let failure: String? = host.failedCalls?.count == failedBefore ? nil : host.failure?.reason
         var status = MartletSchedulingV1.PodPlacementStatus(explanation)
         status.node = pod.nodeName ?? ""
         status.strategy = host.active.id
-        status.message = message ?? ""
+        status.message = message ?? failure ?? ""
         return status
     }
 
@@ -159,6 +152,7 @@ extension RequestedStrategies {
     /// The strategy that decides according to the policy's status.
     package init(inUseBy policy: MartletSchedulingV1.SchedulingPolicy?) {
         self.init(policy)
+        hasFilter = policy?.status.active?.hasFilter == true
         guard let active = policy?.status.active?.id, active != strategy else { return }
         strategy = active
         config = nil

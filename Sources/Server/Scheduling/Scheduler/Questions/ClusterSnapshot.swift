@@ -95,11 +95,13 @@ struct SimulatedStrategies: Sendable {
         for request: SimulationRequest, _ snapshot: ClusterSnapshot, _ calls: StrategyCalls
     ) throws(APIError) -> PluginHost {
         let host = PluginHost(
-            callDurationMax: Self.callDurationMax, purpose: .simulation, calls: calls,
+            callDurationMax: Self.callDurationMax, recovers: false, calls: calls,
             clock: { [time] in time.uptime },
             wallSeconds: { [time] in time.now.seconds })
         let isNamed = !request.strategy.isEmpty
         let id = isNamed ? request.strategy : snapshot.strategy.strategy
+        let needsFilter: Bool = !isNamed && snapshot.strategy.hasFilter
+        host.fallBack(hasFilter: needsFilter)
         guard id != PluginHost.builtInID else { return host }
         do throws(PluginRefusal) {
             guard HungThreads.count < HungThreads.countMax else { throw .tooManySilent(id) }
@@ -108,8 +110,8 @@ struct SimulatedStrategies: Sendable {
             host.activate(
                 try plugins.loadContained(id, config: config) { _ throws(PluginRefusal) in calls.begin(.active) })
         } catch {
-            // As for the scheduler, the built-in strategy replaces one that the request does not name.
-            if isNamed { throw .unusableStrategy(error) }
+            // As for the scheduler, the built-in strategy replaces one without a filter that the request does not name.
+            if isNamed || needsFilter { throw .unusableStrategy(error) }
         }
         return host
     }

@@ -30,8 +30,10 @@ struct SimulationRequest: Sendable {
         consolidation = try Self.limits(of: spec)
         for (index, (group, template)) in zip(spec.pods, templates).enumerated() {
             let count = try Self.count(group.count, "spec.pods[\(index)].count", left: Self.countMax - pods.count)
+            let details = PodDetails(template)
             for number in 0..<count {
                 var pod = PodWithClaims(template)
+                pod.pod.details = details
                 pod.pod.name = PodName(template.metadata.namespace, "\(group.baseName(index))-\(number)")
                 pod.pod.uid = "simulated-\(index)-\(number)"
                 // As replicas of one workload, they are kept apart.

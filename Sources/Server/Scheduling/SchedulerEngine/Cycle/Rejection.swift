@@ -93,11 +93,10 @@ extension SchedulerEngine {
                 + devices.text(of: failure, for: pod)
             return (rejection, nil)
         }
-        if cache.hasStrategyFailed {
-            rejection.isError = true
-            rejection.message = RejectionText.strategyFailed
-            return (rejection, nil)
-        }
+        let failure = Rejection(
+            pod: pod.name, uid: pod.uid, message: RejectionText.strategyFailed, isError: true,
+            schedulerName: pod.schedulerName)
+        if cache.hasStrategyFailed { return (failure, nil) }
         let intro = "0/\(table.nodeCount) nodes are available:"
         let stamp = stamp(for: entry.podClass)
         if cache.rejection?.stamp != stamp {
@@ -130,6 +129,7 @@ extension SchedulerEngine {
             if let candidate = preemptionCandidate(for: entry, cache, reasons: &counts) {
                 return (rejection, candidate)
             }
+            if cache.hasStrategyFailed { return (failure, nil) }
             let unresolvable = table.nodeCount - (0..<table.slotCount).count { cache.isResolvable($0) }
             if unresolvable > 0 { counts.add(RejectionText.notHelpful, nodes: unresolvable) }
             reasons = counts.text

@@ -24,6 +24,8 @@ public struct Taint: Hashable, Sendable {
 public struct NodeDescription: Hashable, Sendable {
     public var name: String
     public var labels: Labels
+    /// Empty while no strategy needs them.
+    public var annotations: Labels = [:]
     public var taints: [Taint]
     /// spec.unschedulable: cordoned.
     public var isUnschedulable: Bool

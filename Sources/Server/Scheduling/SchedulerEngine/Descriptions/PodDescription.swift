@@ -142,6 +142,8 @@ public struct PodDescription: Sendable {
     public var interPodRules: InterPodRules
     public var volumes: PodVolumes
     public var images = PodImages()
+    /// Nil while no strategy needs them.
+    public var details: PodDetails?
     public var mobility = PodMobility()
     /// UID of the pod that it was created to replace in a surge.
     public var replaces: String?

@@ -64,24 +64,31 @@ extension SchedulerEngine {
         return explanation
     }
 
+    /// The feasible nodes with Kubernetes' scores.
+    private mutating func scoredNodes(
+        _ podClass: PodClass, _ cache: ClassCache, _ weights: ScoreWeights
+    ) -> [PlacementExplanation.Node] {
+        kubernetesScores.parts(podClass, cache, weights, table, &counters, &interPod).compactMap { node, parts in
+            (table.nodes[node]?.description.name).map { PlacementExplanation.Node(name: $0, scores: parts) }
+        }
+    }
+
     /// The feasible nodes with their scores.
     private mutating func scoredNodes(_ podClass: PodClass, _ cache: ClassCache) -> [PlacementExplanation.Node] {
         guard cache.feasibleCount > 0 else { return [] }
-        if let weights = weights(for: podClass) {
-            return kubernetesScores.parts(podClass, cache, weights, table, &counters, &interPod).compactMap {
-                node, parts in
-                (table.nodes[node]?.description.name).map { PlacementExplanation.Node(name: $0, scores: parts) }
-            }
-        }
+        if let weights = weights(for: podClass) { return scoredNodes(podClass, cache, weights) }
         let input = strategyInput(podClass, cache)
-        let isScored = strategy.score(input)
-        let added = isScored ? AddedRules(to: input, reads: strategy.decidesWith) : nil
-        let avoided: Set<Int> = isScored ? nodesWithMajority(after: podClass, cache) : []
+        guard strategy.score(input) else {
+            cache.strategyScores(table).invalidate()
+            return scoredNodes(podClass, cache, ScoreWeights())
+        }
+        let added = AddedRules(to: input, reads: strategy.decidesWith)
+        let avoided: Set<Int> = nodesWithMajority(after: podClass, cache)
         return (0..<table.slotCount).compactMap { node in
             guard cache.feasible[node] != 0, let name = table.nodes[node]?.description.name else { return nil }
             var explained = PlacementExplanation.Node(name: name, scores: strategy.explain(node, input) ?? [])
             explained.usage = clusterInputs.usageInput.map { ResourceAmounts($0.used, at: node, stride: table.stride) }
-            if isScored { explained.score = Int(cache.strategyScores(table).scores[node]) }
+            explained.score = Int(cache.strategyScores(table).scores[node])
             guard added != nil || avoided.contains(node) else { return explained }
             if explained.scores.isEmpty {
                 let own = explained.score

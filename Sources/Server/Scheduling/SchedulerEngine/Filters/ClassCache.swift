@@ -32,6 +32,7 @@ final class ClassCache {
 
     /// The scores of a strategy; nil if none was called.
     private(set) var strategyScores: StrategyScores?
+    private var shadowScores: StrategyScores?
     /// The message for a pod that fits on no node. Valid while the stamp is unchanged.
     var rejection: (stamp: InterPodStamp, reasons: String, preemption: String?, plugins: Set<String>)?
 
@@ -66,6 +67,7 @@ final class ClassCache {
     func clear() {
         (demand, requests, position, rejection) = (nil, nil, nil, nil)
         strategyScores?.invalidate()
+        shadowScores?.invalidate()
         (domainFilters, finalCodes, interPodStamp, reserved, unreserved) = (nil, nil, nil, ReservedNodes(), nil)
         devices = nil
     }
@@ -109,6 +111,7 @@ final class ClassCache {
         // The indices are within bounds, as checked above.
         for node in 0..<count { unsafe merged[node] = Self.merged(one[node], other[node]) }
         strategyScores?.invalidate()
+        shadowScores?.invalidate()
         interPodStamp = nil
         adopt(codes, table)
         position = table.changes.position
@@ -150,7 +153,7 @@ final class ClassCache {
         let (feasible, count) = (feasible, table.slotCount)
         precondition(count <= codes.count && count <= feasible.count)
         (counts, reserved, unreserved) = (nil, ReservedNodes(), nil)
-        guard strategyScores?.isValid == true else {
+        guard strategyScores?.isValid == true || shadowScores?.isValid == true else {
             let (flags, codes) = unsafe (feasible.mutableBase, codes.base)
             var sum: UInt32 = 0
             for node in 0..<count {
@@ -168,7 +171,10 @@ final class ClassCache {
     }
 
     /// A node must be scored again.
-    private func changed(_ node: Int) { strategyScores?.dirty.insert(node) }
+    private func changed(_ node: Int) {
+        strategyScores?.dirty.insert(node)
+        shadowScores?.dirty.insert(node)
+    }
 
     /// Excludes a feasible node until it changes.
     ///
@@ -273,6 +279,12 @@ final class ClassCache {
         self.strategyScores = strategyScores
         return strategyScores
     }
+
+    func shadowScores(_ table: borrowing NodeTable) -> StrategyScores {
+        let scores = shadowScores ?? StrategyScores(count: table.stride)
+        shadowScores = scores
+        return scores
+    }
 }
 
 /// Nodes that only nominated pods make infeasible for a class.
@@ -326,7 +338,7 @@ final class StrategyScores {
     fileprivate var isValid: Bool { basis != nil }
 
     /// Makes it as new, so that a strategy finds nothing of another class in it.
-    fileprivate func invalidate() {
+    func invalidate() {
         basis = nil
         dirty.removeAll()
         scores.fill(with: 0)

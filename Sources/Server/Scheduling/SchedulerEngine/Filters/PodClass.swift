@@ -16,6 +16,8 @@ struct PodClassKey: Hashable {
     var devices: DeviceDemand?
     var images: PodImages
     var schedulerName: String
+    /// Those that a strategy reads.
+    var details: PodDetails?
 
     init(_ pod: PodDescription, _ relevant: RelevantLabels) {
         demand = pod.demand
@@ -33,12 +35,15 @@ struct PodClassKey: Hashable {
         devices = pod.devices
         images = pod.images
         schedulerName = pod.schedulerName
+        details = pod.details.flatMap(relevant.select(from:))
     }
 }
 
 /// Pods with the same ``PodClassKey``. Nodes are filtered and scored once for all of them.
 final class PodClass {
     let key: PodClassKey
+    /// The same for all classes with this key, in this process.
+    private(set) lazy var digest: Int = key.hashValue
     let profile: SchedulerProfile
     /// Its rules for other pods, as far as the profile applies them, or the profile's defaults.
     let rules: InterPodRules

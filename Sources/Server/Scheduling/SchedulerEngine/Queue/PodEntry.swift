@@ -130,6 +130,7 @@ extension PodDescription {
             && demand == other.demand && hostPorts == other.hostPorts && priority == other.priority
             && mayPreempt == other.mayPreempt && owner == other.owner && isReplica == other.isReplica
             && interPodRules == other.interPodRules && volumes == other.volumes && images == other.images
+            && details == other.details
             && devices == other.devices && awaitsClaims == other.awaitsClaims && deviceClaims == other.deviceClaims
             && containerDevices == other.containerDevices && mobility.isPartOfNode == other.mobility.isPartOfNode
     }

@@ -17,6 +17,11 @@ struct ChangeLog {
         start <= position && position - start <= UInt64(Self.changesMax) ? start..<position : nil
     }
 
+    /// Returns each node that has changed after `start` once; nil if that is not known.
+    func nodes(since start: UInt64?) -> [Int]? {
+        start.flatMap(positions(since:)).map { Array(Set($0.map { self[$0] })) }
+    }
+
     /// The node that changed. It may have changed again later.
     subscript(position: UInt64) -> Int { Int(ring[Int(position % UInt64(Self.changesMax))]) }
 }

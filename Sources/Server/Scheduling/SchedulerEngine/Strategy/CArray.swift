@@ -35,12 +35,12 @@
 
 /// C strings, and an array of pointers to them.
 @safe final class CStrings {
-    private let strings: [CArray<CChar>]
+    private let strings: [CArray<CChar>?]
     private let pointers: CArray<UnsafePointer<CChar>?>
 
-    init(_ texts: [String]) {
-        strings = texts.map { CArray(Array($0.utf8CString)) }
-        unsafe pointers = CArray(strings.map { unsafe $0.base })
+    init(_ texts: [String?]) {
+        strings = texts.map { text in text.map { CArray(Array($0.utf8CString)) } }
+        unsafe pointers = CArray(strings.map { unsafe $0?.base })
     }
 
     @unsafe var base: UnsafePointer<UnsafePointer<CChar>?> { unsafe pointers.base }

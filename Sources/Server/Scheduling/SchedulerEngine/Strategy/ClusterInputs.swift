@@ -1,6 +1,7 @@
 internal import CSchedulerABI
 
-/// The parts of a strategy's input that are computed only on demand: devices, the mix of pods, labels and usage.
+/// The parts of a strategy's input that are computed only on demand: devices, the mix of pods, labels, annotations,
+/// limits and usage.
 struct ClusterInputs {
     /// Increases with each change that may affect the scores of all nodes.
     private(set) var version: UInt64 = 0
@@ -9,7 +10,11 @@ struct ClusterInputs {
     private var devices: DeviceInput?
     private var mix: MixInput?
     private var nodeLabels: NodeLabelInput?
+    private var nodeAnnotations: NodeLabelInput?
     private var podLabels: PodLabelInput?
+    private var clusterLabels: PodLabelInput?
+    private var podAnnotations: CStrings?
+    private var limits: LimitsInput?
     /// Nil while no strategy reads it.
     private(set) var usageInput: UsageInput?
     var usage: ClusterUsage = ClusterUsage() { didSet { usageInput = nil } }
@@ -35,9 +40,22 @@ struct ClusterInputs {
         if labelKeys.ofNodes.isEmpty {
             nodeLabels = nil
         } else if nodeLabels?.isCurrent(labelKeys.ofNodes, table) != true {
-            nodeLabels = NodeLabelInput(labelKeys.ofNodes, table)
+            nodeLabels = NodeLabelInput(labelKeys.ofNodes, in: \.labels, table)
             version += 1
         }
+        if labelKeys.annotationsOfNodes.isEmpty {
+            nodeAnnotations = nil
+        } else if nodeAnnotations?.isCurrent(labelKeys.annotationsOfNodes, table) != true {
+            nodeAnnotations = NodeLabelInput(labelKeys.annotationsOfNodes, in: \.annotations, table)
+            version += 1
+        }
+        if reads & MARTLET_READS_LIMITS == 0 {
+            limits = nil
+        } else if limits?.fits(table) != true {
+            limits = LimitsInput(table)
+            version += 1
+        }
+        limits?.synchronize(with: table)
         if reads & MARTLET_READS_USAGE == 0 {
             usageInput = nil
         } else if usageInput?.fits(table) != true {
@@ -53,14 +71,35 @@ struct ClusterInputs {
         unsafe nodes.used = usageInput?.used.base
         unsafe nodes.labels = nodeLabels?.labels.base
         unsafe nodes.label_count = UInt64(labelKeys.ofNodes.count)
+        unsafe nodes.limits = limits?.sums.base
+        unsafe nodes.annotations = nodeAnnotations?.labels.base
+        unsafe nodes.annotation_count = UInt64(labelKeys.annotationsOfNodes.count)
     }
 
-    /// Adds the selected labels of a class to `description`. They are valid until the next call.
-    mutating func describeLabels(
-        of pod: PodClass, in description: inout martlet_pod, _ table: borrowing NodeTable, _ counters: inout PodCounters
+    /// Adds what the strategy reads of a class to `description`. It is valid until the next call.
+    mutating func describe(
+        _ pod: PodClass, in description: inout martlet_pod, _ table: borrowing NodeTable, _ counters: inout PodCounters
     ) {
-        podLabels = labelKeys.ofPods.isEmpty ? nil : PodLabelInput(labelKeys.ofPods, of: pod, table, &counters)
-        unsafe description.labels = podLabels?.labels.base
+        unsafe description.expected_usage = usageInput?.expectedUsage(of: pod).base
+        unsafe description.limits = limits?.limits(of: pod).base
+        if !labelKeys.ofPods.isEmpty {
+            podLabels = PodLabelInput(labelKeys.ofPods, of: pod, table, &counters) {
+                .spread($0, namespace: pod.key.namespace)
+            }
+            unsafe description.labels = podLabels?.labels.base
+        }
+        if !labelKeys.ofPodsInCluster.isEmpty {
+            clusterLabels = PodLabelInput(labelKeys.ofPodsInCluster, of: pod, table, &counters) {
+                .selected([PodSelection(namespaces: nil, selector: $0)])
+            }
+            unsafe description.cluster_labels = clusterLabels?.labels.base
+        }
+        if !labelKeys.annotationsOfPods.isEmpty {
+            podAnnotations = CStrings(labelKeys.annotationsOfPods.map { pod.key.details?.annotations[$0] })
+            unsafe description.annotations = podAnnotations?.base
+        }
         unsafe description.label_count = UInt64(labelKeys.ofPods.count)
+        unsafe description.cluster_label_count = UInt64(labelKeys.ofPodsInCluster.count)
+        unsafe description.annotation_count = UInt64(labelKeys.annotationsOfPods.count)
     }
 }

@@ -1,6 +1,6 @@
 internal import CSchedulerABI
 
-/// The node labels that a strategy has selected.
+/// The labels or the annotations of nodes that a strategy has selected.
 @safe final class NodeLabelInput {
     private struct Values {
         let texts: CStrings
@@ -15,10 +15,10 @@ internal import CSchedulerABI
     private let values: [Values]
     let labels: CPointers<martlet_node_label>
 
-    init(_ keys: [String], _ table: borrowing NodeTable) {
+    init(_ keys: [String], in source: (NodeDescription) -> Labels, _ table: borrowing NodeTable) {
         self.keys = keys
         position = table.descriptionChanges.position
-        values = keys.map { Self.values(of: $0, table) }
+        values = keys.map { Self.values(of: $0, in: source, table) }
         unsafe labels = CPointers(
             values.map {
                 unsafe martlet_node_label(
@@ -31,12 +31,14 @@ internal import CSchedulerABI
         position == table.descriptionChanges.position && keys == self.keys
     }
 
-    private static func values(of key: String, _ table: borrowing NodeTable) -> Values {
+    private static func values(of key: String, in source: (NodeDescription) -> Labels, _ table: borrowing NodeTable)
+        -> Values
+    {
         var texts: [String] = []
         var indices: [String: Int32] = [:]
         let ofNode = Column<Int32>(count: table.stride)
         for node in 0..<table.slotCount {
-            guard let text = table.nodes[node]?.description.labels[key] else {
+            guard let description = table.nodes[node]?.description, let text = source(description)[key] else {
                 ofNode[node] = -1
                 continue
             }
@@ -53,11 +55,15 @@ internal import CSchedulerABI
     private let values: [(text: CArray<CChar>, counter: PodCounter)?]
     let labels: CPointers<martlet_pod_label>
 
-    init(_ keys: [String], of pod: PodClass, _ table: borrowing NodeTable, _ counters: inout PodCounters) {
+    /// - Parameter counted: Returns the pods that are counted, of those that a selector matches.
+    init(
+        _ keys: [String], of pod: PodClass, _ table: borrowing NodeTable, _ counters: inout PodCounters,
+        counted: (LabelSelector) -> PodCounter.Key
+    ) {
         values = keys.map { key in
             guard let value = pod.key.labels[key] else { return nil }
             let selector = LabelSelector([LabelRequirement(key, .in, [value])])
-            let counter = counters.counter(.spread(selector, namespace: pod.key.namespace), table)
+            let counter = counters.counter(counted(selector), table)
             return (CArray(Array(value.utf8CString)), counter)
         }
         unsafe labels = CPointers(

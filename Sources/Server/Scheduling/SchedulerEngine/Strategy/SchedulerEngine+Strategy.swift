@@ -11,8 +11,15 @@ extension SchedulerEngine {
         guard adoptedEpoch != strategy.epoch else { return }
         adoptedEpoch = strategy.epoch
         strategyOrders = strategy.orders
-        clusterInputs.labelKeys = strategy.labelKeys
-        addRelevantLabels(clusterInputs.labelKeys.ofPods)
+        let keys: LabelKeys = strategy.labelKeys
+        clusterInputs.labelKeys = keys
+        addRelevantLabels(keys.ofPods + keys.ofPodsInCluster)
+        let readsLimits: Bool = strategy.reads & MARTLET_READS_LIMITS != 0
+        guard readsLimits != relevantLabels.hasLimits || Set(keys.annotationsOfPods) != relevantLabels.annotationKeys
+        else { return }
+        relevantLabels.hasLimits = readsLimits
+        relevantLabels.annotationKeys = Set(keys.annotationsOfPods)
+        reclassifyAll()
     }
 
     /// Number of drivers whose devices the strategy reads.
@@ -59,13 +66,16 @@ extension SchedulerEngine {
     /// Returns the input for a class of pods whose cache is up to date. It is valid until the next one is built, or
     /// the cluster changes.
     ///
-    /// - Parameter isIncremental: Whether the strategy may keep the scores of unchanged nodes.
-    mutating func strategyInput(_ pod: PodClass, _ cache: ClassCache, isIncremental: Bool = false) -> StrategyInput {
+    /// - Parameters:
+    ///   - isIncremental: Whether the strategy may keep the scores of unchanged nodes.
+    ///   - shadowScores: Take the place of the active strategy's scores.
+    mutating func strategyInput(
+        _ pod: PodClass, _ cache: ClassCache, isIncremental: Bool = false, shadowScores: StrategyScores? = nil
+    ) -> StrategyInput {
         let reads = strategy.reads
         let nodes = unsafe strategyNodes(reads: reads)
         var description = unsafe inputBuilder.pod(pod, cache, table, &counters, &interPod, reads: reads)
-        unsafe clusterInputs.describeLabels(of: pod, in: &description, table, &counters)
-        unsafe description.expected_usage = clusterInputs.usageInput?.expectedUsage(of: pod).base
+        unsafe clusterInputs.describe(pod, in: &description, table, &counters)
         let rules = softRuleScores(pod, cache)
         unsafe softRules.describe(rules, in: &description, cache, table)
         for workload in interPod.workloads(of: pod) {
@@ -80,15 +90,17 @@ extension SchedulerEngine {
             unsafe description.device_counts = shares.counts.base
             unsafe description.device_shares = shares.shares.base
         }
-        let scores = cache.strategyScores(table)
+        let scores = shadowScores ?? cache.strategyScores(table)
+        unsafe description.notes = scores.notes.mutableBase
         let dirty = isIncremental ? scores.outdatedNodes(scoresBasis, deviceChanges) : nil
         var input = unsafe inputBuilder.input(nodes, description, scores: scores.scores, dirty: dirty)
         input.changes = clusterInputs.nodeChanges
+        input.classDigest = pod.digest
         return input
     }
 
     private mutating func strategyNodes(reads: UInt64) -> martlet_nodes {
-        // A strategy that fails is replaced in the middle of a decision.
+        // A strategy that was just swapped in may be called before the next decision.
         if adoptedEpoch != strategy.epoch { clusterInputs.labelKeys = strategy.labelKeys }
         var nodes = unsafe inputBuilder.nodes(table)
         unsafe clusterInputs.describe(in: &nodes, reads: reads, table, devices, deviceChanges)
@@ -116,9 +128,14 @@ extension SchedulerEngine {
         among nodes: @autoclosure () -> [Int], _ pod: PodClass, _ cache: ClassCache
     ) -> Set<Int> {
         let strategy = strategy
-        guard strategy.narrows, isUpToStrategy(pod), case let nodes = nodes(), !nodes.isEmpty else { return [] }
+        guard strategy.narrows || strategy.observes, hasStrategyProfile(pod), case let nodes = nodes(), !nodes.isEmpty
+        else { return [] }
         return cache.excluded(among: nodes, slotCount: table.slotCount) {
-            _ = unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
+            let input = strategyInput(pod, cache)
+            strategy.observeFilter(input)
+            guard strategy.narrows, isUpToStrategy(pod) else { return }
+            let isSuccess = unsafe strategy.narrow(input, feasible: cache.feasible.mutableBase)
+            cache.hasStrategyFailed = !isSuccess
         }
     }
 
@@ -126,9 +143,10 @@ extension SchedulerEngine {
     mutating func strategyTotals(_ pod: PodClass, _ cache: ClassCache) -> Column<Int32>? {
         let strategy = strategy
         let input = strategyInput(pod, cache, isIncremental: !strategy.narrows)
-        guard strategy.score(input) else { return kubernetesTotals(pod, cache, ScoreWeights()) }
         let own = cache.strategyScores(table)
-        own.markCurrent(scoresBasis, DeviceChanges.Position(deviceChanges, table))
+        let isScored: Bool = strategy.score(input)
+        finishScoring(own, isScored: isScored)
+        guard isScored else { return kubernetesTotals(pod, cache, ScoreWeights()) }
         let added = AddedRules(to: input, reads: strategy.decidesWith)
         let avoided: Set<Int> = nodesWithMajority(after: pod, cache)
         guard added != nil || !avoided.isEmpty else { return own.scores }
@@ -138,6 +156,12 @@ extension SchedulerEngine {
             if !avoided.isEmpty { totals[node] = avoided.contains(node) ? 0 : max(1, totals[node]) }
         }
         return totals
+    }
+
+    /// A call that has failed may have written anything.
+    private func finishScoring(_ scores: StrategyScores, isScored: Bool) {
+        guard isScored else { return scores.invalidate() }
+        scores.markCurrent(scoresBasis, DeviceChanges.Position(deviceChanges, table))
     }
 
     /// The nodes that would have more than half of a quorum with this pod; none if the pod fits on no other node.
@@ -170,17 +194,22 @@ extension SchedulerEngine {
         }
     }
 
-    /// Shows the strategy which node was selected.
-    mutating func observe(_ node: Int, _ pod: PodClass, _ cache: ClassCache) {
-        let input = strategyInput(pod, cache)
-        strategy.didSelect(node, input)
+    /// Gives the shadow the calls that it would get as the strategy. Returns false if it would get none.
+    mutating func consultShadow(about pod: PodClass) -> Bool {
+        guard strategy.observes, hasStrategyProfile(pod) else { return false }
+        let cache = evaluate(pod)
+        guard cache.feasibleCount > 0 else { return false }
+        let scores = cache.shadowScores(table)
+        let input = strategyInput(pod, cache, isIncremental: true, shadowScores: scores)
+        finishScoring(scores, isScored: strategy.observe(input))
+        return true
     }
 
     // MARK: Devices
 
     /// Returns the strategy's scores for the devices of the node that a pod gets; none if it has no preference.
     mutating func deviceScores(for pod: PodClass, on node: Int) -> [DeviceID: Int32] {
-        guard strategy.scoresDevices, isUpToStrategy(pod), pod.key.devices?.needsNewDevices == true,
+        guard strategy.scoresDevices, hasStrategyProfile(pod), pod.key.devices?.needsNewDevices == true,
             let description = table.nodes[node]?.description
         else { return [:] }
         let listed = devices.listedDevices(on: description)

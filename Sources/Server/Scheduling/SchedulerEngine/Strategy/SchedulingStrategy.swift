@@ -15,6 +15,8 @@ public import CSchedulerABI
     public let dirty: [UInt32]?
     /// How `nodes` differs from earlier inputs; nil if that is not known.
     public var changes: NodeChanges?
+    /// Tells classes of pods apart.
+    public var classDigest: Int = 0
 
     @unsafe public init(
         nodes: UnsafePointer<martlet_nodes>, pod: UnsafePointer<martlet_pod>, nodeCount: Int,
@@ -23,17 +25,6 @@ public import CSchedulerABI
         self.changes = changes
         unsafe (self.nodes, self.pod, self.scores) = unsafe (nodes, pod, scores)
         (self.nodeCount, self.dirty) = (nodeCount, dirty)
-    }
-}
-
-/// The labels that a strategy reads.
-public struct LabelKeys: Equatable, Sendable {
-    public var ofNodes: [String]
-    public var ofPods: [String]
-
-    public init(ofNodes: [String] = [], ofPods: [String] = []) {
-        self.ofNodes = ofNodes
-        self.ofPods = ofPods
     }
 }
 
@@ -79,7 +70,7 @@ public protocol SchedulingStrategy: AnyObject {
     var scoresDevices: Bool { get }
     /// Whether the engine must call ``narrow(_:feasible:)``.
     var narrows: Bool { get }
-    /// Whether the engine must call ``didSelect(_:_:)``.
+    /// Whether there is a shadow, for which the engine must call ``observe(_:)`` and ``observeFilter(_:)``.
     var observes: Bool { get }
 
     /// May change ones to zeros in `feasible`, which has one element for each node. Returns false if it cannot
@@ -96,8 +87,14 @@ public protocol SchedulingStrategy: AnyObject {
     /// Returns a score for each of the `count` devices of the selected node; nil to keep their order.
     func scoreDevices(on node: Int, count: Int, _ input: StrategyInput) -> [Int32]?
 
-    /// Called with the selected node.
-    func didSelect(_ node: Int, _ input: StrategyInput)
+    /// Lets the shadow filter and score the nodes. Returns whether it has written its scores.
+    func observe(_ input: StrategyInput) -> Bool
+
+    /// Lets the shadow filter the nodes on which a pod may fit later.
+    func observeFilter(_ input: StrategyInput)
+
+    /// Called with the node that was selected for the pod of the last ``observe(_:)``.
+    func didSelect(_ node: Int)
 
     /// Returns the parts of a feasible node's score; nil if it cannot.
     func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]?
@@ -110,7 +107,11 @@ extension SchedulingStrategy {
     public var labelKeys: LabelKeys { LabelKeys() }
     public var orders: Bool { false }
     public var scoresDevices: Bool { false }
+    public var observes: Bool { false }
 
+    public func observe(_ input: StrategyInput) -> Bool { false }
+    public func observeFilter(_ input: StrategyInput) {}
+    public func didSelect(_ node: Int) {}
     public func order(_ pods: WaitingPods) -> [Int]? { nil }
     public func scoreDevices(on node: Int, count: Int, _ input: StrategyInput) -> [Int32]? { nil }
     public func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]? { nil }
@@ -123,11 +124,9 @@ public final class BuiltInStrategy: SchedulingStrategy {
     public let weights: ScoreWeights? = ScoreWeights()
     public let reads: UInt64 = 0
     public let narrows = false
-    public let observes = false
 
     public init() {}
 
     public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) -> Bool { true }
     public func score(_ input: StrategyInput) -> Bool { false }
-    public func didSelect(_ node: Int, _ input: StrategyInput) {}
 }

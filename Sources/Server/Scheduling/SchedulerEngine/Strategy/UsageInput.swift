@@ -17,10 +17,8 @@ final class UsageInput {
 
     /// Adds up the pods of the nodes that have changed.
     func synchronize(with table: borrowing NodeTable) {
-        let changes: Range<UInt64>? = position.flatMap { [log = table.changes] in log.positions(since: $0) }
+        let nodes: [Int] = table.changes.nodes(since: position) ?? Array(0..<table.slotCount)
         position = table.changes.position
-        let nodes: [Int] =
-            changes.map { [log = table.changes] in Array(Set($0.map { log[$0] })) } ?? Array(0..<table.slotCount)
         for node in nodes {
             var sum: UsedAmounts = .zero
             if let info = table.nodes[node] {

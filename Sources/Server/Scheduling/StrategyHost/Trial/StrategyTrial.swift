@@ -25,7 +25,7 @@ public struct StrategyTrial {
         /// Time of the slowest decision, the engine's part included.
         public var slowest = Duration.zero
         public var total = Duration.zero
-        /// Why the built-in strategy took over, if it did.
+        /// Why a call has failed, if one has.
         public var failure: PluginRefusal?
         /// The node of each pod; nil for a pod without one.
         public var nodes: [String?] = []
@@ -82,7 +82,7 @@ public struct StrategyTrial {
         return report
     }
 
-    /// Returns why the built-in strategy takes over if nodes and pods have the labels that the strategy reads.
+    /// Returns why a call fails if nodes and pods have the labels and annotations that the strategy reads.
     public func failureWithLabels() -> PluginRefusal? {
         guard let keys = strategy?.labelKeys, keys != LabelKeys() else { return nil }
         var scenario = TrialScenario(.services)
@@ -99,7 +99,7 @@ public struct StrategyTrial {
     }
 
     private func host() -> PluginHost {
-        let host = PluginHost(purpose: .trial, clock: clock, wallSeconds: { 0 })
+        let host = PluginHost(recovers: false, clock: clock, wallSeconds: { 0 })
         host.activate(strategy)
         return host
     }

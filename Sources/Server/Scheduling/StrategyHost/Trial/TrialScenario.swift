@@ -53,15 +53,21 @@ struct TrialScenario {
         }
     }
 
-    /// Gives two thirds of the nodes and the workloads the labels that a strategy reads.
+    /// Gives two thirds of the nodes and the workloads the labels and annotations that a strategy reads.
     mutating func add(_ keys: LabelKeys) {
         func labeled(_ labels: Labels, _ keys: [String], _ number: Int) -> Labels {
             guard let value = [nil, "true", "1"][number % 3] else { return labels }
             return Labels(keys.map { (key: $0, value: value) } + labels.sorted.map { (key: $0.key, value: $0.value) })
         }
-        for index in nodes.indices { nodes[index].labels = labeled(nodes[index].labels, keys.ofNodes, index / 2) }
+        for index in nodes.indices {
+            nodes[index].labels = labeled(nodes[index].labels, keys.ofNodes, index / 2)
+            nodes[index].annotations = labeled([:], keys.annotationsOfNodes, index / 2)
+        }
         for index in arrivals.indices {
-            arrivals[index].pod.labels = labeled(arrivals[index].pod.labels, keys.ofPods, index / 3)
+            let pod: PodDescription = arrivals[index].pod
+            arrivals[index].pod.labels = labeled(pod.labels, keys.ofPods + keys.ofPodsInCluster, index / 3)
+            arrivals[index].pod.details = PodDetails(
+                limits: pod.requests.exact, annotations: labeled([:], keys.annotationsOfPods, index / 3))
         }
     }
 

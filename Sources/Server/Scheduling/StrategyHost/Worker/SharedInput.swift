@@ -7,6 +7,7 @@ internal import SchedulerEngine
 /// The arrays of the nodes stay there between calls, and only changed nodes are written again.
 @safe final class SharedInput {
     private static let alignment = 64
+    private static let limitRows = 3
 
     /// The nodes as they were written.
     @safe private struct Resident {
@@ -93,6 +94,7 @@ internal import SchedulerEngine
         unsafe column(nodes.requested, known.nodes.requested, rows: sizes.rows)
         unsafe column(nodes.scoring_requested, known.nodes.scoring_requested, rows: 2)
         unsafe column(nodes.used, known.nodes.used, rows: 2)
+        unsafe column(nodes.limits, known.nodes.limits, rows: Self.limitRows)
         unsafe column(nodes.zone_of_node, known.nodes.zone_of_node, rows: 1)
         unsafe column(nodes.tied_pods, known.nodes.tied_pods, rows: 1)
         resident?.appliedCount = changes.nodes.count
@@ -111,14 +113,9 @@ internal import SchedulerEngine
         unsafe array(&nodes.used, 2 * stride)
         unsafe array(&nodes.zone_of_node, stride)
         unsafe array(&nodes.tied_pods, stride)
-        unsafe array(&nodes.labels, Int(source.label_count)) { pointer in
-            unsafe array(&pointer, 1) { label in
-                let count = unsafe Int(label.value_count)
-                unsafe strings(&label.values, count)
-                unsafe array(&label.numbers, count)
-                unsafe array(&label.value_of_node, stride)
-            }
-        }
+        unsafe array(&nodes.limits, Self.limitRows * stride)
+        unsafe labels(&nodes.labels, Int(source.label_count))
+        unsafe labels(&nodes.annotations, Int(source.annotation_count))
         unsafe array(&nodes.mix, 1) { mix in
             let rows = unsafe Int(mix.row_count)
             let shapes = unsafe Int(mix.shape_count)
@@ -131,6 +128,17 @@ internal import SchedulerEngine
         }
         resident = unsafe Resident(nodes: nodes, changes: changes, appliedCount: changes?.nodes.count ?? 0, end: used)
         return unsafe nodes
+    }
+
+    private func labels(_ field: inout UnsafePointer<UnsafePointer<martlet_node_label>?>?, _ count: Int) {
+        unsafe array(&field, count) { pointer in
+            unsafe array(&pointer, 1) { label in
+                let valueCount = unsafe Int(label.value_count)
+                unsafe strings(&label.values, valueCount)
+                unsafe array(&label.numbers, valueCount)
+                unsafe array(&label.value_of_node, sizes.stride)
+            }
+        }
     }
 
     private func move(_ devices: inout martlet_devices) {
@@ -147,6 +155,8 @@ internal import SchedulerEngine
         let stride = sizes.stride
         let spreadCount = unsafe Int(pod.spread_count)
         let labelCount = unsafe Int(pod.label_count)
+        let clusterLabelCount = unsafe Int(pod.cluster_label_count)
+        let annotationCount = unsafe Int(pod.annotation_count)
         unsafe array(&pod.requests, sizes.rows)
         unsafe array(&pod.scoring_requests, 2)
         unsafe array(&pod.expected_usage, 2)
@@ -177,10 +187,17 @@ internal import SchedulerEngine
         unsafe array(&pod.host_scores, stride)
         unsafe array(&pod.device_counts, sizes.drivers * stride)
         unsafe array(&pod.device_shares, sizes.drivers * stride)
-        unsafe array(&pod.labels, labelCount) { pointer in
+        unsafe array(&pod.limits, Self.limitRows)
+        unsafe labels(&pod.labels, labelCount)
+        unsafe labels(&pod.cluster_labels, clusterLabelCount)
+        unsafe strings(&pod.annotations, annotationCount)
+    }
+
+    private func labels(_ field: inout UnsafePointer<UnsafePointer<martlet_pod_label>?>?, _ count: Int) {
+        unsafe array(&field, count) { pointer in
             unsafe array(&pointer, 1) { label in
                 unsafe string(&label.value)
-                unsafe array(&label.pods_on_node, stride)
+                unsafe array(&label.pods_on_node, sizes.stride)
             }
         }
     }

@@ -44,8 +44,7 @@ struct WorkerReport: Equatable {
             lines.append("strategy \(facts.sha256) \(facts.reads) \(facts.narrows)")
             lines.append("version \(Self.onOneLine(facts.version))")
             lines.append("functions \(facts.orders) \(facts.scoresDevices) \(facts.rescores) \(facts.explains)")
-            lines += facts.labelKeys.ofNodes.map { "node-label \($0)" }
-            lines += facts.labelKeys.ofPods.map { "pod-label \($0)" }
+            for (list, keys) in facts.labelKeys.lists.enumerated() { lines += keys.map { "key \(list) \($0)" } }
             if let weights = facts.weights {
                 lines.append("weights \(weights.numbers.map(String.init).joined(separator: " "))")
             }
@@ -70,9 +69,6 @@ struct WorkerReport: Equatable {
 
     private mutating func read(_ kind: String, _ words: [String]) {
         func text(from first: Int) -> String { words[first...].joined(separator: " ") }
-        func isNextLabel(of keys: [String]?) -> Bool {
-            keys?.count ?? 0 < MARTLET_LABELS_MAX && LoadedStrategy.isLabelKey(words[0])
-        }
         switch kind {
         case "strategy" where words.count == 3:
             facts = Facts(sha256: words[0], reads: UInt64(words[1]) ?? 0, narrows: words[2] == "true")
@@ -82,8 +78,12 @@ struct WorkerReport: Equatable {
             facts?.scoresDevices = words[1] == "true"
             facts?.rescores = words[2] == "true"
             facts?.explains = words[3] == "true"
-        case "node-label" where isNextLabel(of: facts?.labelKeys.ofNodes): facts?.labelKeys.ofNodes.append(words[0])
-        case "pod-label" where isNextLabel(of: facts?.labelKeys.ofPods): facts?.labelKeys.ofPods.append(words[0])
+        case "key" where words.count == 2 && LoadedStrategy.isLabelKey(words[1]):
+            guard var lists = facts?.labelKeys.lists, let list = Int(words[0]), lists.indices.contains(list),
+                lists[list].count < MARTLET_LABELS_MAX
+            else { return }
+            lists[list].append(words[1])
+            facts?.labelKeys = LabelKeys { lists[$0] }
         case "weights": facts?.weights = ScoreWeights(numbers: words.compactMap { Int32($0) })
         case "refused": refusal = text(from: 0)
         case "part" where words.count > 3 && parts.count < LoadedStrategy.partsMax:

@@ -6,12 +6,15 @@ internal import Threads
 @safe final class WorkerStrategy: PluginStrategy, @unchecked Sendable {
     /// Time limit for starting the process, loading the library, and its self-test.
     static let startMax = Duration.seconds(5)
-    /// Time limit for one call. Leaves time for the fallback within a second.
+    /// Time limit for one call. The next pod waits for less than a second.
     static let callDurationMax = Duration.milliseconds(750)
 
     let id: String
     let isConfigured: Bool
     let isContained = true
+    private let directory: String
+    private let config: [UInt8]
+    private let program: WorkerProgram
     private let facts: WorkerReport.Facts
     private let shared: SharedInput
     private let connection: WorkerConnection
@@ -30,6 +33,9 @@ internal import Threads
     /// Starts the process, which loads the library, creates an instance and runs its self-test.
     init(_ id: String, directory: String, config: [UInt8], program: WorkerProgram) throws(PluginRefusal) {
         self.id = id
+        self.directory = directory
+        self.config = config
+        self.program = program
         isConfigured = config != Array("{}".utf8)
         let file = try PluginLoader(directory: directory).file(of: id)
         let connection = try WorkerConnection(id, directory: directory, program: program)
@@ -60,6 +66,13 @@ internal import Threads
         }
     }
 
+    func restarted() throws(PluginRefusal) -> any PluginStrategy {
+        let new = try WorkerStrategy(id, directory: directory, config: config, program: program)
+        // The engine has built its inputs for these facts.
+        guard new.facts == facts else { throw PluginRefusal(id: id, reason: "its library has changed") }
+        return new
+    }
+
     // MARK: Calls
 
     func score(_ input: StrategyInput) -> Bool {
@@ -71,10 +84,6 @@ internal import Threads
         unsafe input.pod.pointee.notes.update(from: connection.memory.array(at: shared.notes), count: input.nodeCount)
         return true
     }
-
-    func score(
-        _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>, notes: UnsafeMutablePointer<Int32>
-    ) -> Bool { unsafe compute(.score, about: input, into: scores, count: input.nodeCount) != nil }
 
     func narrow(_ input: StrategyInput, _ feasible: UnsafeMutablePointer<UInt8>) -> Bool {
         unsafe compute(.narrow, about: input, into: feasible, count: input.nodeCount) != nil
