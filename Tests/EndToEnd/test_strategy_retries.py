@@ -57,9 +57,9 @@ def nodes_of(cluster, name):
     return {node for (owner, node) in cluster.places() if owner == name}
 
 
-def await_errors(cluster, name, count):
-    """Returns when so many pods of a workload wait because the filter has not answered."""
-    eventually(lambda: sum("SchedulerError" in str(pod["status"]) for pod in cluster.pods() if app(pod) == name) == count)
+def await_pending(cluster, name, count, cause="SchedulerError"):
+    """Returns when so many pods of a workload wait, by default because the filter has not answered."""
+    eventually(lambda: sum(cause in str(pod["status"]) for pod in cluster.pods() if app(pod) == name) == count)
     assert nodes_of(cluster, name) == {None}
 
 
@@ -124,7 +124,7 @@ def test_only_its_pods_wait_for_a_filter_that_fails(cluster, plugins, failure):
     own_strategy.install(plugins, rejects=f"{failure} || marked")
     select(cluster, strategy="own")
     cluster.create("bug", "137m", replicas=3)
-    await_errors(cluster, "bug", 3)
+    await_pending(cluster, "bug", 3)
     cluster.run("web", "10m", replicas=6)
     assert nodes_of(cluster, "web") == {"node-2", "node-3"}
     assert row(cluster) == ["own", "own", "Failing"] and is_unused(cluster)
@@ -146,7 +146,7 @@ def test_pods_wait_for_a_filter_that_a_restart_cannot_load(cluster, plugins, cau
         library.unlink()
     restart(cluster)
     cluster.create("web", "10m", replicas=6)
-    await_errors(cluster, "web", 6)
+    await_pending(cluster, "web", 6)
     eventually(lambda: "new pods stay pending" in str(findings(cluster)))
     assert row(cluster) == ["own", "built-in", "Fallback"]
     own_strategy.install(plugins, rejects="marked")
@@ -156,13 +156,15 @@ def test_pods_wait_for_a_filter_that_a_restart_cannot_load(cluster, plugins, cau
 
 def test_a_filter_is_not_called_before_the_first_reading_of_usage(cluster, plugins):
     cluster.run("busy", "10m", replicas=3, annotations={"simulated.martlet.dev/cpu": "3600m"})
-    own_strategy.install(plugins, rejects="nodes->used[node] > nodes->allocatable[node] / 2", reads="MARTLET_READS_USAGE")
+    is_busy = "nodes->used[node] > nodes->allocatable[node] / 2"
+    own_strategy.install(plugins, rejects=is_busy, reads="MARTLET_READS_USAGE")
     select(cluster, strategy="own")
-    for name in ["before", "after"]:
-        cluster.create(name, "10m")
-        eventually(lambda: sum("turned down" in str(pod["status"]) for pod in cluster.pods() if app(pod) == name))
-        assert nodes_of(cluster, "before") == {None}
-        restart(cluster)
+    cluster.create("before", "10m")
+    await_pending(cluster, "before", 1, "turned down")
+    restart(cluster)
+    cluster.create("after", "10m")
+    await_pending(cluster, "after", 1, "turned down")
+    assert nodes_of(cluster, "before") == {None}
 
 
 def test_a_shadow_whose_filter_has_crashed_is_never_promoted(cluster, plugins):
