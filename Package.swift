@@ -230,7 +230,7 @@ targets += group(
                 Timeouts Wire
                 """),
         module(
-            "KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Posix Timeouts Transport Wire"),
+            "KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Kubernetes Posix Timeouts Transport Wire"),
         module("Manifests", uses: "APIClient Encodings GRPC Kubernetes Posix Transport Wire"),
     ])
 
@@ -579,7 +579,7 @@ targets += group(
         tests("GRPC", uses: "GRPC PKI Transport"),
         tests("Joining", uses: "Joining"),
         tests("KeyManagement", uses: "KeyManagement PKI"),
-        tests("KubeClient", uses: "KubeClient Transport"),
+        tests("KubeClient", uses: "ArgumentParser KubeClient TemporaryFiles Transport Wire"),
         tests(
             "Martlet",
             uses: """

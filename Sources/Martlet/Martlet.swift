@@ -2,6 +2,7 @@ import ArgumentParser
 import BuildInfo
 import CommandSupport
 import Glibc
+import KubeClient
 import NodesProgram
 import Posix
 import StrategyHost
@@ -136,7 +137,11 @@ struct Martlet: AsyncParsableCommand {
     /// - Throws: ``SettingError`` for invalid arguments; ArgumentParser's error for a request for help or the
     ///   version.
     static func parsed(_ words: [String]) throws -> any ParsableCommand {
-        let words = try GoCommandLine.translated(MoveFlags.translated(words), for: words.first)
+        var words: [String] = words
+        do throws(ValidationError) {
+            words = try KubectlOptions.normalized(words, for: [["drain"], ["rebalance"], ["scheduler", "advise"]])
+        } catch { throw SettingError("martlet:", error.message) }
+        words = try GoCommandLine.translated(MoveFlags.translated(words), for: words.first)
         let command: any ParsableCommand
         do { command = try parseCommand(words) } catch {
             if let other = JSONSpelling.translated(words), let command = try? parseCommand(other) { return command }

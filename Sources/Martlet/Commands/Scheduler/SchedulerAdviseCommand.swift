@@ -32,7 +32,7 @@ extension SchedulerCommand {
                 """)
         private static let shippedStrategies = ["bin-packing", "spread", "affinity"]
 
-        @OptionGroup var cluster: KubeconfigOptions
+        @OptionGroup var cluster: KubectlOptions
         @Option(
             help: ArgumentHelp(
                 "Output of kubectl get -o yaml or -o json, a directory or archive of such files, a support bundle, a "
@@ -59,7 +59,10 @@ extension SchedulerCommand {
 
         func validate() throws {
             _ = try plan.spec(scope)
-            if !from.isEmpty, cluster.isSet { throw ValidationError("--from excludes --kubeconfig and --context") }
+            if !from.isEmpty, cluster.isSet {
+                throw ValidationError("--from excludes --kubeconfig, --context and the other flags for a cluster")
+            }
+            if pod == nil { try cluster.rejectNamespace() }
             if strategy.contains("") { throw ValidationError("--strategy needs the name of a strategy") }
             if config != nil, strategy.isEmpty {
                 throw ValidationError("--config needs --strategy to name its strategy")
@@ -195,7 +198,8 @@ extension SchedulerCommand {
 
         private func explanation(of pod: String, in stored: StoredCluster, _ source: String) throws -> [String] {
             let parts: [String] = pod.split(separator: "/", maxSplits: 1).map(String.init)
-            let name: PodName = parts.count == 2 ? PodName(parts[0], parts[1]) : PodName("default", pod)
+            let name: PodName =
+                parts.count == 2 ? PodName(parts[0], parts[1]) : PodName(cluster.namespace ?? "default", pod)
             guard let status = stored.explain(namespace: name.namespace, name: name.name) else {
                 throw CommandError(
                     "\(source) has no running or pending pod \(name): name it as NAMESPACE/NAME")

@@ -29,7 +29,12 @@ extension ClusterConnection: RESTTransport {
         if let limit = config.requestTimeout, !request.target.contains("watch=true") { outgoing.timeout = limit }
         let began = ContinuousClock.now
         var status: Int?
-        defer { RequestMetrics.shared.record(request.method, to: config.authority, status, began.duration(to: .now)) }
+        defer {
+            RequestMetrics.shared.record(request.method, to: config.authority, status, began.duration(to: .now))
+            if config.logsRequests {
+                LogOutput.writeLine("\(request.method) \(request.target) \(status.map { "\($0)" } ?? "no response")")
+            }
+        }
         do throws(HTTPClientError) {
             let response: HTTPClientResponse = try await send(outgoing)
             status = response.status

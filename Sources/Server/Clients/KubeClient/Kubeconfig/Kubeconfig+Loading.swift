@@ -21,13 +21,23 @@ extension Kubeconfig {
     public static func load(
         path: String?, context: String?, environment: [String: String] = ProcessInfo.processInfo.environment
     ) throws(KubeconfigError) -> Kubeconfig {
+        try load(path: path, context: context, KubeconfigOverrides(), environment: environment)
+    }
+
+    static func load(
+        path: String?, context: String?, _ overrides: KubeconfigOverrides, environment: [String: String]
+    ) throws(KubeconfigError) -> Kubeconfig {
         let listed: [String] = (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
         let usual: [String] = [localPath] + (environment["HOME"].map { ["\($0)/.kube/config"] } ?? [])
         let exists: (String) -> Bool = FileManager.default.fileExists(atPath:)
         let paths: [String] =
             path.map { [$0] } ?? (listed.isEmpty ? Array(usual.filter(exists).prefix(1)) : listed.filter(exists))
-        guard !paths.isEmpty else {
-            if context == nil, let config = try inCluster(environment: environment) { return config }
+        guard !paths.isEmpty || overrides.namesServer else {
+            if context == nil, overrides.clusterName == nil, overrides.userName == nil,
+                let config = try inCluster(overrides, environment: environment, folder: accountFolder)
+            {
+                return config
+            }
             let missing: String = (listed.isEmpty ? usual : listed).joined(separator: " or ")
             throw KubeconfigError("there is no \(missing): name a file with --kubeconfig or KUBECONFIG")
         }
@@ -39,7 +49,7 @@ extension Kubeconfig {
         }
         let trust: KubeconfigTrust = path == nil && listed.isEmpty && paths == [localPath] ? .workingDirectory : .named
         return try Kubeconfig(
-            files: files, context: context, environment: environment, trust: trust,
+            files: files, context: context, overrides: overrides, environment: environment, trust: trust,
             plugins: PluginPolicy(environment: environment))
     }
 
@@ -63,7 +73,9 @@ extension Kubeconfig {
     ///
     /// - Parameter server: Replaces the server of the context.
     public init(path: String, server: String? = nil) throws(KubeconfigError) {
-        try self.init(files: [try KubeconfigEntry(path: path)], server: server)
+        var overrides = KubeconfigOverrides()
+        overrides.cluster["server"] = server.map { Value.string($0) }
+        try self.init(files: [try KubeconfigEntry(path: path)], overrides: overrides)
     }
 
     /// - Parameter folder: Base directory of relative file names.
@@ -75,24 +87,31 @@ extension Kubeconfig {
     public static func inCluster(
         environment: [String: String] = ProcessInfo.processInfo.environment, folder: String? = nil
     ) throws(KubeconfigError) -> Kubeconfig? {
+        try inCluster(KubeconfigOverrides(), environment: environment, folder: folder ?? accountFolder)
+    }
+
+    private static func inCluster(
+        _ overrides: KubeconfigOverrides, environment: [String: String], folder: String
+    ) throws(KubeconfigError) -> Kubeconfig? {
         guard let host = environment["KUBERNETES_SERVICE_HOST"], let port = environment["KUBERNETES_SERVICE_PORT"],
             !host.isEmpty
         else { return nil }
-        let folder: String = folder ?? accountFolder
         let server = "https://\(host.contains(":") ? "[\(host)]" : host):\(port)"
         let cluster = ValueMap([("server", .string(server)), ("certificate-authority", .string("ca.crt"))])
         let namespace: Data? = FileManager.default.contents(atPath: "\(folder)/namespace")
         return try Kubeconfig(
             context: "in-cluster",
-            namespace: namespace.map { String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace } },
-            cluster: KubeconfigEntry(fields: cluster, folder: folder),
-            user: KubeconfigEntry(fields: ValueMap([("tokenFile", .string("token"))]), folder: folder),
+            namespace: overrides.namespace
+                ?? namespace.map { String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace } },
+            cluster: overrides.applied(toCluster: KubeconfigEntry(fields: cluster, folder: folder)),
+            user: overrides.applied(
+                toUser: KubeconfigEntry(fields: ValueMap([("tokenFile", .string("token"))]), folder: folder)),
             environment: environment)
     }
 
     /// The first file that has a current context, or an entry with a name, wins.
     private init(
-        files: [KubeconfigEntry], context chosen: String? = nil, server: String? = nil,
+        files: [KubeconfigEntry], context chosen: String? = nil, overrides: KubeconfigOverrides = KubeconfigOverrides(),
         environment: [String: String] = ProcessInfo.processInfo.environment, trust: KubeconfigTrust = .named,
         plugins: PluginPolicy? = nil
     ) throws(KubeconfigError) {
@@ -114,16 +133,22 @@ extension Kubeconfig {
         guard let context = try lookUp("context", name) ?? (current == nil ? KubeconfigEntry() : nil) else {
             throw missing("context", name)
         }
-        let clusterName: String = try context.text("cluster") ?? ""
-        guard var cluster = try lookUp("cluster", clusterName) else {
-            throw current == nil ? KubeconfigError("current-context: not set") : missing("cluster", clusterName)
+        let (ownCluster, ownUser) = (try context.text("cluster"), try context.text("user"))
+        let clusterName: String = overrides.clusterName ?? ownCluster ?? ""
+        let cluster: KubeconfigEntry? = try lookUp("cluster", clusterName)
+        guard cluster != nil || overrides.namesServer && overrides.clusterName == nil else {
+            throw current == nil && clusterName.isEmpty
+                ? KubeconfigError("current-context: not set") : missing("cluster", clusterName)
         }
-        if let server { cluster.fields["server"] = .string(server) }
-        // As in kubectl, a user without an entry is anonymous.
-        let user: KubeconfigEntry = try lookUp("user", try context.text("user") ?? "") ?? KubeconfigEntry()
-        try trust.check(cluster: cluster, user: user)
+        // As in kubectl, a user without an entry is anonymous, unless a flag names it.
+        let user: KubeconfigEntry? = try lookUp("user", overrides.userName ?? ownUser ?? "")
+        if user == nil, let userName = overrides.userName { throw missing("user", userName) }
+        try trust.check(cluster: cluster ?? KubeconfigEntry(), user: user ?? KubeconfigEntry())
+        let namespace: String? = try context.text("namespace")
         try self.init(
-            context: name, namespace: try context.text("namespace"), cluster: cluster, user: user,
+            context: name, namespace: overrides.namespace ?? namespace,
+            cluster: overrides.applied(toCluster: cluster ?? KubeconfigEntry()),
+            user: overrides.applied(toUser: user ?? KubeconfigEntry()),
             environment: environment, plugins: plugins)
     }
 }

@@ -17,6 +17,8 @@ public struct Kubeconfig: Sendable {
     public let namespace: String?
     /// Replaces the time limit of each request to the API, except for watches.
     public var requestTimeout: Duration?
+    /// Whether each request to the API is written to standard error.
+    var logsRequests: Bool = false
     let proxy: HTTPProxy?
     /// The headers that name the user to act as.
     private(set) var impersonation = HTTPHeaders()
