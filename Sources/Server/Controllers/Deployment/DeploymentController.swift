@@ -12,6 +12,7 @@ public struct DeploymentController: Controller {
     private let writer: Writer
     private let sets: ControlledObjects<AppsV1.Deployment, AppsV1.ReplicaSet>
     private let pods: Informer
+    private let leases: TimerTable
 
     public init(_ context: ControllerContext) {
         self.context = context
@@ -20,6 +21,7 @@ public struct DeploymentController: Controller {
         sets = ControlledObjects(context.informers)
         pods = context.informers.informer(CoreV1.Pod.messageType, .controller)
         pods.addDigest(PodDigest.self)
+        leases = loop.timers("detached-pods")
         loop.reconciles(sets.owners)
         loop.ignoresUpdates(of: CoreV1.Pod.self) { old, new in
             old.hasEnded == new.hasEnded && ObjectFields.ownerReferences.isSame(in: old.tree, new.tree)
@@ -31,12 +33,27 @@ public struct DeploymentController: Controller {
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
-        guard let observed = try observe(key) else { return nil }
+        guard let observed = try observe(key) else {
+            leases[key] = [:]
+            return nil
+        }
         var decision = observed.reconcile()
+        let returns: Decision = returnAbandonedPods(of: observed.deployment, key)
+        decision.writes += returns.writes
+        if let pause = returns.requeueAfter { decision.requeue(after: pause) }
         if case .create(let set, _)? = decision.writes.first {
             try await create(set, decision.writes.removeFirst(), observed)
         }
         return try await writer.perform(decision)
+    }
+
+    private func returnAbandonedPods(of deployment: AppsV1.Deployment, _ key: ObjectKey) -> Decision {
+        // The garbage collector deletes or orphans the pods of a deployment that is being deleted.
+        let detached: [DetachedPod] =
+            deployment.metadata.isBeingDeleted
+            ? [] : pods.views(CoreV1.Pod.self, .controller, deployment.metadata.uid).compactMap { DetachedPod($0) }
+        let starts: TimerTable.Starts = leases.keep(detached.map(AbandonedMoves.timer), of: key)
+        return AbandonedMoves.decide(detached, timers: starts, now: leases.clock.now)
     }
 
     /// Creates the replica set of the deployment's template. A failure is reported in the deployment's status.
