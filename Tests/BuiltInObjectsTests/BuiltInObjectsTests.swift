@@ -60,6 +60,29 @@ struct BuiltInObjectsTests {
         #expect(levels.first { $0.metadata.name == "system" }?.spec.type == "Changed")
     }
 
+    @Test(
+        "takes the rules for moves from a scheduler of version 0.5.0, and keeps an operator's",
+        arguments: [true, false])
+    func schedulerRole(isUpdated: Bool) async throws {
+        func rule(_ resource: String, _ verbs: String...) -> RbacV1.PolicyRule {
+            RbacV1.PolicyRule {
+                $0.apiGroups = [""]
+                $0.resources = [resource]
+                $0.verbs = verbs
+            }
+        }
+        let api = FakeAPI(time: ManualTime())
+        try await objects(api).create()
+        var role = try await api.get(RbacV1.ClusterRole.self, name: BootstrapPolicy.schedulerRole)
+        let kept: [RbacV1.PolicyRule] = role.rules + [rule("configmaps", "get")]
+        role.rules = kept + [rule("pods/eviction", "create"), rule("pods", "create", "patch"), rule("nodes", "patch")]
+        role.metadata.annotations["rbac.authorization.kubernetes.io/autoupdate"] = "\(isUpdated)"
+        _ = try await api.update(role)
+        try await api.removeMovesFromSchedulerRole()
+        let stored = try await api.get(RbacV1.ClusterRole.self, name: BootstrapPolicy.schedulerRole)
+        #expect(stored.rules == (isUpdated ? kept : role.rules))
+    }
+
     @Test("registers the versions that are switched on, and no others")
     func versions() async throws {
         let api = FakeAPI(time: ManualTime())

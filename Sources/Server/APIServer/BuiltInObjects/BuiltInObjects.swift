@@ -297,6 +297,7 @@ public struct BuiltInObjects: Sendable {
                     let live = try await addresses(publication, &members)
                     if publication.hostsOfAll == nil { report(try await configureNodes(live, publication)) }
                     try await publish(live, publication)
+                    try await client.removeMovesFromSchedulerRole()
                 } catch {
                     if !Task.isCancelled {
                         failures.warn("built-in objects could not be looked after", error, logger)

@@ -1,3 +1,5 @@
+import APIClient
+import APIErrors
 import Authorization
 import Kubernetes
 import Wire
@@ -48,5 +50,16 @@ extension BuiltInObject {
             ]
         }
         return [role.tree, binding.tree]
+    }
+}
+
+extension APIClient {
+    /// The leader repeats this, because a member of version 0.5.0 adds the rules again when it starts. Such a member also
+    /// adds them when it becomes the leader, so its scheduler can move pods.
+    func removeMovesFromSchedulerRole() async throws(APIError) {
+        do throws(APIError) {
+            let stored = try await get(RbacV1.ClusterRole.self, name: BootstrapPolicy.schedulerRole)
+            if let role = BootstrapPolicy.withoutMoves(stored) { _ = try await update(role) }
+        } catch  where error.isNotFound || error.isConflict { return }
     }
 }

@@ -8,7 +8,7 @@ public enum BootstrapPolicy {
     public static let objects: [Message] = read(texts)
 
     private static let texts = [
-        userRoles, editorRoles, componentRoles, controllerRoles, moreControllerRoles, bindings,
+        userRoles, editorRoles, componentRoles, controllerRoles, moreControllerRoles, bindings, rebalancerRoles,
     ]
 
     /// Returns ``objects`` with the permissions for parts of the API that are off by default.

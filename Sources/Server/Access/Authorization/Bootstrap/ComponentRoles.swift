@@ -119,9 +119,6 @@ extension BootstrapPolicy {
         clusterrole system:scheduling.martlet.dev:scheduler
           create,patch,read,update scheduling.martlet.dev: schedulingpolicies
           patch,update scheduling.martlet.dev: schedulingpolicies/status
-          create core: pods/eviction
-          create,patch core: pods
-          patch core: nodes
           read apps: deployments
           read autoscaling: horizontalpodautoscalers
           read discovery.k8s.io: endpointslices
