@@ -118,7 +118,8 @@ struct AdviceText {
         for case (let name, let check?) in checks {
             rows.append([name, check.survivesBefore ? "yes" : "no", check.survives ? "yes" : "no: \(check.message)"])
         }
-        return TextTable.trimmedLines(rows) + (advice.emptyNodes.isEmpty ? [] : ["Empty nodes count as removed."])
+        return TextTable.trimmedLines(rows)
+            + (advice.emptyNodes.isEmpty ? [] : ["After the plan, empty nodes count as removed."])
     }
 
     /// Rounds to two decimals, unless the whole cluster costs less than 1.
