@@ -664,9 +664,9 @@ extension MartletSchedulingV1 {
             get { tree.get(6) }
             set { tree.set(6, newValue) }
         }
-        @_alwaysEmitIntoClient public var surviveNodeLoss: Bool {
-            get { tree.get(7) }
-            set { tree.set(7, newValue) }
+        @_alwaysEmitIntoClient public var surviveNodeLoss: Bool? {
+            get { tree.optional(7) }
+            set { tree.set(7, optional: newValue) }
         }
         @_alwaysEmitIntoClient public var balance: Bool {
             get { tree.get(8) }

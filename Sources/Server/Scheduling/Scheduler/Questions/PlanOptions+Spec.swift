@@ -8,6 +8,7 @@ extension PlanOptions {
     /// - Throws: 422 for an invalid option.
     package init(_ spec: MartletSchedulingV1.PlanOptions?, at path: String = "options") throws(APIError) {
         self.init()
+        survivesNodeLoss = spec?.surviveNodeLoss ?? (spec?.balance != true)
         guard let spec else { return }
         if let problem = spec.problems.first {
             throw .invalid("\(path).\(problem.field)", "\"\(problem.value)\"", "must be \(problem.expected)")
@@ -19,7 +20,6 @@ extension PlanOptions {
         headroomPercent = spec.headroomPercent ?? 0
         balances = spec.balance
         usagePercentMax = spec.maxUsagePercent ?? usagePercentMax
-        survivesNodeLoss = spec.surviveNodeLoss
         permissions = Set(spec.allow.compactMap(Permission.init))
     }
 
