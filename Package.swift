@@ -611,9 +611,9 @@ targets += group(
         tests(
             "Moves",
             uses: """
-                APIClient APIErrors CaseFiles Controllers Kubernetes Moves Scheduler SchedulerEngine SeededRandomness
-                StrategyHost Wire
-                """, data: ["Cases"]),
+                APIClient APIErrors Controllers Kubernetes Moves Scheduler SchedulerEngine SeededRandomness StrategyHost
+                Wire
+                """),
         tests(
             "Scheduler",
             uses: """

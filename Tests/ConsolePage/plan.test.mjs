@@ -4,7 +4,7 @@ import { load } from "./support/page.mjs";
 
 const { consolidationOf, effectOf, figuresOf, haveSameMoves, hourlyLimitOf, stepsOf, without } = await load("model/plan.js");
 
-const move = (name, from, to, makesRoomFor) => ({ namespace: "shop", name, from, to, makesRoomFor });
+const move = (name, from, to) => ({ namespace: "shop", name, from, to });
 const texts = (figures) => figures.map(({ value, label, tone }) => `${value} ${label} ${tone}`.trim());
 
 test("a plan gets what is left of the hourly limit, and the policy's limit per node", () => {
@@ -33,17 +33,14 @@ test("a workload that ends on one node and in one zone counts once", () => {
 });
 
 test("moves are grouped by what they achieve", () => {
-  const moves = [move("w", "a", "b", "ml/train"), move("x", "c", "b"), move("y", "c", "a"), move("z", "d", "a")];
+  const moves = [move("w", "a", "b"), move("x", "c", "b"), move("y", "c", "a"), move("z", "d", "a")];
   assert.deepEqual(stepsOf({ moves }).map(([goal, own]) => [goal, own.length]),
-    [["Make room for ml/train", 1], ["Free c", 2], ["Free d", 1]]);
+    [["Free a", 1], ["Free c", 2], ["Free d", 1]]);
 });
 
 test("the effect of a plan names its goals, and a limit that has stopped it", () => {
   const summary = { before: { nodesInUse: 3 } };
-  const room = move("w", "a", "b", "ml/train");
-  assert.equal(effectOf({ summary, moves: [room] }), "1 move makes room for 1 pending pod.");
-  assert.equal(effectOf({ summary, moves: [room, move("x", "c", "b")], freedNodes: ["c"] }),
-    "2 moves make room for 1 pending pod and free 1 of 3 nodes.");
+  assert.equal(effectOf({ summary, moves: [move("x", "c", "b")], freedNodes: ["c"] }), "1 move frees 1 of 3 nodes.");
   assert.equal(effectOf({ summary: { ...summary, minNodes: 2 }, keptNodes: [{ reason: "EvictionLimit" }] }),
     "The plan moves no pod. A higher limit on moves may free more. The pods' requests need at least 2 nodes.");
 });
@@ -55,10 +52,10 @@ test("another target makes another plan", () => {
 });
 
 test("leaving out a move gives up its goal", () => {
-  const moves = [move("v", "a", "b", "ml/train"), move("w", "a", "b", "ml/train"), move("x", "c", "d")];
+  const moves = [move("v", "a", "b"), move("w", "a", "b"), move("x", "c", "d")];
   const plan = { summary: { before: { nodesInUse: 3 } }, moves, freedNodes: ["c"], openedNodes: ["d"] };
   const effect = (...leftOut) => effectOf(without(plan, new Set(leftOut)));
   assert.equal(effect(moves[0]), "2 moves free 1 of 3 nodes. The plan starts to use 1 empty node.");
-  assert.equal(effect(moves[2]), "2 moves make room for 1 pending pod.");
+  assert.equal(effect(moves[2]), "2 moves free no node.");
   assert.equal(effect(moves[0], moves[2]), "1 move frees no node.");
 });

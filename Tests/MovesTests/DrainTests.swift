@@ -1,4 +1,5 @@
-@testable import Controllers
+import APIClient
+import APIErrors
 import Kubernetes
 @testable import Moves
 @testable import Scheduler
@@ -7,234 +8,285 @@ import SeededRandomness
 import Testing
 import Wire
 
-@Suite("The ways of martlet drain")
+@Suite("A drain")
 struct DrainTests {
-    private func drain(_ world: RebalancingWorld, probation: Int = 3) -> ModelCommand {
-        world.startCommand(draining: [world.workloads[0].pods[0].spec.nodeName], probation: probation)
+    static func spread(_ name: String, isRequired: Bool = true) -> String {
+        let rule: String = isRequired ? "DoNotSchedule" : "ScheduleAnyway"
+        return "topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, "
+            + "whenUnsatisfiable: \(rule), labelSelector: {matchLabels: {app: \(name)}}}],"
     }
 
-    private func staying(_ command: ModelCommand) -> [String] {
-        command.result?.pods.filter { !$0.hasLeft }.map(\.reason) ?? []
+    private static func apart(_ name: String) -> String {
+        "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+            + "[{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: \(name)}}}]}},"
     }
 
-    @Test("creates no pod with a node, and shows the target as a forecast", arguments: [1, 4])
-    func withoutNodeNames(replicas: Int) async throws {
-        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1, replicas: replicas)
-        world.forbidsNodeNames = true
-        let command = drain(world)
-        try await finish(world)
-        #expect(command.hasSucceeded && world.evictions == (replicas + 1) / 2)
-        #expect(command.plan?.pods.allSatisfy { $0.method == .surge && !["", $0.from].contains($0.to) } == true)
+    /// Six nodes in two zones, with workloads of all kinds that have a pod on `n0`.
+    private func randomWorld(seed: UInt64) async throws -> RebalancingWorld {
+        var random = SeededRandom(seed: seed)
+        let world = try RebalancingWorld(seed: seed, nodes: 6, zones: 2)
+        for name in (0..<4).map({ "w\($0)" }) {
+            let replicas: Int = 1 + random.below(3)
+            let rule: String = random.pick(["", "", Self.spread(name), Self.apart(name), "priority: 10,"])
+            let workload = try ModelWorkload(name, allowsSurge: random.chance(permille: 700), spec: rule)
+            try await world.add(workload, on: (0..<replicas).map { "n\($0)" })
+            if replicas > 1, random.chance(permille: 400) { workload.minAvailable = replicas - 1 }
+        }
+        return world
     }
 
-    @Test("lets the ReplicaSet surge if the other pods have the lowest deletion cost")
-    func lowestDeletionCost() async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3)
-        for pod in world.workloads[0].pods {
-            world.workloads[0].change(pod: pod.metadata.name) {
-                $0.metadata.annotations[CoreV1.Pod.deletionCostAnnotation] = "\(Int32.min)"
+    private func skew(of workload: ModelWorkload) -> Int {
+        let first: Int = workload.nodes.count { ["n0", "n2", "n4"].contains($0) }
+        return abs(2 * first - workload.nodes.count)
+    }
+
+    @Test("ends beside other drains, and keeps proven pods, budgets and required spreads", arguments: 1...3)
+    func concurrent(runs: Int) async throws {
+        for seed in Seeds.of(1...30) {
+            let world: RebalancingWorld = try await randomWorld(seed: seed)
+            world.interleavingPermille = 300
+            for number in 0..<runs { world.drain("n\(number)") }
+            try await world.finish("seed \(seed)")
+            try await world.run(seconds: 60) { $0.isFullyAvailable }
+            let planned: Set<String> = Set(world.commands.flatMap { $0.plan?.downtime ?? [] })
+            #expect(world.commands.allSatisfy { $0.hasSucceeded }, "seed \(seed)")
+            #expect(world.outages.isSubset(of: planned), "seed \(seed)")
+            #expect(world.outages == Set(world.commands.flatMap { $0.result?.downtime ?? [] }), "seed \(seed)")
+            for workload in world.workloads
+            where !workload.deployment.spec.template.spec.topologySpreadConstraints.isEmpty {
+                #expect(skew(of: workload) <= 1, "seed \(seed): \(workload.nodes)")
             }
         }
-        let command = drain(world)
-        try await world.run(seconds: 60) { command.result != nil || !$0.isFullyAvailable }
-        #expect(command.hasSucceeded && world.evictions == 1 && world.violations == [])
     }
 
-    @Test("waits for the node that an autoscaler adds")
-    func autoscaler() async throws {
-        let world = try await RebalancingWorld.even(nodes: 1, workloads: 3)
-        let command = drain(world)
-        try await world.run(seconds: 150) { !$0.isFullyAvailable }
-        #expect(world.workloads.allSatisfy { $0.pods.count == 2 })
-        world.addNode("new")
-        try await finish(world)
-        #expect(command.hasSucceeded)
+    @Test("keeps a single replica that three drains pass on", arguments: 0...4)
+    func threeDrains(delay: Int) async throws {
+        let world = try RebalancingWorld(seed: UInt64(delay + 1), nodes: 4)
+        try await world.add(ModelWorkload("web"), on: ["n0"])
+        for _ in 0..<3 {
+            world.drain(world.workloads[0].activePods.last?.spec.nodeName ?? "")
+            try await world.run(seconds: 3 + delay)
+        }
+        try await world.finish()
+        #expect(world.outages == [] && world.commands.allSatisfy { $0.hasSucceeded })
     }
 
-    @Test("tries again if the node of the ReplicaSet's pod fails")
-    func failingNode() async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1)
-        world.forbidsNodeNames = true
-        let command = drain(world, probation: 30)
-        try await world.run(seconds: 15)
-        world.set(
-            Taint("node.kubernetes.io/not-ready", "", .noSchedule), true, on: world.workloads[0].pods[1].spec.nodeName)
-        try await finish(world)
-        #expect(command.hasSucceeded && command.output.contains { $0.contains("has failed") })
-    }
-
-    @Test("stays harmless through lost requests, crashes, rollouts and scaling")
+    @Test("stays harmless through kills, lost requests, rollouts, scaling and failing nodes, and a last run ends")
     func faults() async throws {
-        for seed in Seeds.of(1...48, short: 1...4) {
-            let world = try await RebalancingWorld.even(seed: seed, nodes: 4, workloads: 4, replicas: 2)
-            world.forbidsNodeNames = seed % 4 > 0
-            world.faultsPermille = 20
-            for _ in 0..<6 {
-                if world.commands.allSatisfy({ $0.result != nil }) { world.startCommand(draining: ["n0", "n1"]) }
-                try await world.run(seconds: 8)
+        for seed in Seeds.of(1...30) {
+            let world: RebalancingWorld = try await randomWorld(seed: seed)
+            for workload in world.workloads { workload.minAvailable = nil }
+            world.interleavingPermille = 200
+            world.faultsPermille = 15
+            for node in ["n0", "n1", "n0", "n1"] {
+                world.drain(node)
+                try await world.run(seconds: 15)
             }
-            world.faultsPermille = 0
-            #expect(
-                world.workloads.flatMap(\.lostPods) == world.workloads.flatMap(\.lostToUnseenEvictions), "seed \(seed)")
-            for workload in world.workloads { (workload.hasFailingImage, workload.hasFullQuota) = (false, false) }
-            try await world.run(seconds: 900) { $0.commands.allSatisfy { $0.result != nil } }
-            let last = world.startCommand(draining: ["n0", "n1"])
-            try await world.run(seconds: 900) { last.result != nil && $0.isFullyAvailable }
-            #expect(last.hasSucceeded, "seed \(seed): \(staying(last))")
-            #expect(
-                world.workloads.flatMap(\.pods).allSatisfy {
-                    $0.metadata.isBeingDeleted || $0.metadata.controllerReference?.kind == "ReplicaSet"
-                })
+            world.endFaults()
+            world.crash()
+            try await world.run(seconds: 60)
+            let last: ModelCommand = world.drain("n0", "n1")
+            try await world.finish("seed \(seed)")
+            #expect(last.hasSucceeded, "seed \(seed)")
         }
     }
 
-    @Test("evicts pods that get no node one at a time, unless the node cannot be emptied", arguments: [1, 2])
-    func withoutRoom(nodes: Int) async throws {
-        let world = try await RebalancingWorld.even(nodes: nodes, workloads: 1, replicas: 3 * nodes)
-        for node in world.nodes { world.change(node: node.name) { $0.isUnschedulable = true } }
-        let command = drain(world)
-        var times: [Timestamp] = []
-        try await world.run(seconds: 400) {
-            while times.count < $0.evictions { times.append($0.now) }
-            return command.result != nil
+    @Test("is ended by the next run after a kill before or after any write", arguments: [true, false])
+    func killed(surges: Bool) async throws {
+        for point in Seeds.points(from: 1) {
+            let world: RebalancingWorld = try await .even(nodes: 2, workloads: 2, replicas: 2, surges: surges)
+            world.crashPoint = world.points + point
+            let first: ModelCommand = world.drain("n0")
+            try await world.run(seconds: 100) { _ in first.isOver }
+            if first.hasSucceeded { return }
+            try await world.run(seconds: 1)
+            let second: ModelCommand = world.drain("n0")
+            try await world.finish("point \(point)")
+            #expect(second.hasSucceeded && world.outages == [], "point \(point)")
         }
-        #expect(times.count == 3 * (nodes - 1) && zip(times, times.dropFirst()).allSatisfy { $1 - $0 >= .seconds(10) })
-        #expect(staying(command).count { $0.contains("no node") && $0.contains("downtime") } == 3 - times.count)
     }
 
-    @Test("surges the pods of a workload that stays incomplete")
-    func incomplete() async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 6)
-        let workload = world.workloads[0]
-        workload.hasFailingImage = true
-        workload.changeSpec { $0.replicas = 7 }
+    @Test("leaves nothing behind when it is interrupted in any second", arguments: 1...8)
+    func interrupted(seconds: Int) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 4)
+        let drain: ModelCommand = world.drain("n0")
+        try await world.run(seconds: seconds)
+        drain.isInterrupted = true
+        try await world.finish()
+        #expect(world.outages == [])
+    }
+
+    @Test("leaves the move of an active run to that run and its probation")
+    func activeRun() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 2)
+        world.drain("n0", probation: 60)
         try await world.run(seconds: 5)
-        let command = world.startCommand(draining: ["n1"])
-        try await world.run(seconds: 300) { _ in command.result != nil }
-        #expect(command.plan?.pods.count { $0.method == .surge } == 2)
-        // Their replacements cannot start either.
-        #expect(command.hasSucceeded && workload.availablePods(now: world.now).count == 4)
+        world.drain("n0", probation: 1)
+        try await world.run(seconds: 40)
+        #expect(world.evictions == 0)
+        try await world.finish()
     }
 
-    @Test("keeps a pod whose replacement lacks its sidecar", arguments: [false, true], [false, true])
-    func lostSidecar(forbidsNodeNames: Bool, failsAfterDryRun: Bool) async throws {
-        let workload = try ModelWorkload("w0", replicas: 1, cpu: "1", allowsSurge: true)
-        workload.injectsSidecar = true
-        let world = try await RebalancingWorld(seed: 1, nodes: 2, [workload])
-        let old = workload.pods[0]
-        world.forbidsNodeNames = forbidsNodeNames
-        workload.injectsSidecar = false
-        workload.injectsInDryRuns = failsAfterDryRun
-        let command = drain(world)
-        try await finish(world)
-        #expect(command.plan?.pods.map(\.method) == [failsAfterDryRun ? .surge : .stay])
-        #expect(staying(command).map { $0.contains("lack") && $0.contains("the container proxy") } == [true])
-        #expect(workload.pods.map(\.metadata.uid) == [old.metadata.uid])
+    @Test("keeps a pod in its zone although another zone has more room", arguments: [true, false])
+    func zones(isRequired: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 4, zones: 2)
+        try await world.add(ModelWorkload("other", cpu: "2"), on: ["n2"])
+        let web = try await world.add(
+            ModelWorkload("web", spec: Self.spread("web", isRequired: isRequired)), on: ["n0", "n1"])
+        world.drain("n0")
+        try await world.finish()
+        try await world.run(seconds: 5)
+        #expect(web.nodes == ["n1", "n2"] && world.outages == [])
+    }
+
+    @Test("does not wait for a surge that has no room, if another pod is proven")
+    func impossibleSurge() async throws {
+        let world = try RebalancingWorld(nodes: 3)
+        try await world.add(ModelWorkload("proxy", spec: Self.apart("proxy")), on: ["n0", "n1", "n2"]).minAvailable = 2
+        let drain: ModelCommand = world.drain("n0", probation: 30)
+        #expect(try await world.run(seconds: 20) { _ in drain.hasSucceeded })
+    }
+
+    @Test("waits for the node that an autoscaler adds, and says why")
+    func autoscaler() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 1, workloads: 1)
+        let drain: ModelCommand = world.drain("n0")
+        try await world.run(seconds: 900)
+        #expect(drain.hasSaid("has no node") && drain.hasSaid("--allow-downtime") && !drain.isOver)
+        try world.addNode("new")
+        try await world.finish()
+        #expect(drain.hasSucceeded && world.outages == [])
+    }
+
+    @Test("begins the probation again after a restart")
+    func restart() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 1)
+        world.workloads[0].crashDelay = .seconds(5)
+        let drain: ModelCommand = world.drain(world.workloads[0].nodes[0], probation: 10)
+        try await world.finish()
+        #expect(drain.hasSucceeded && world.outages == [] && world.workloads[0].activePods.allSatisfy(\.hasRestarted))
+    }
+
+    @Test("keeps a pod whose replacement a more important pod of the node would preempt")
+    func preemption() async throws {
+        for seed in Seeds.each(1...10) {
+            let world = try RebalancingWorld(seed: seed, nodes: 2)
+            try await world.add(ModelWorkload("base", cpu: "4", spec: "priority: 10,"), on: ["n1"])
+            let api = try await world.add(ModelWorkload("api", cpu: "2", spec: "priority: 10,"), on: ["n0", "n0"])
+            try await world.add(ModelWorkload("wiki", cpu: "2"), on: ["n0"])
+            let drain: ModelCommand = world.drain("n0")
+            try await world.run(seconds: 120)
+            #expect(api.nodes == ["n1", "n1"] && world.outages == [] && !drain.isOver, "seed \(seed)")
+        }
+    }
+
+    @Test("reports the downtime of a pod that a replacement has preempted")
+    func victim() async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        let low = try await world.add(ModelWorkload("low", cpu: "6"), on: ["n1"])
+        try await world.add(ModelWorkload("high", cpu: "6", spec: "priority: 10,"), on: ["n0"])
+        let drain: ModelCommand = world.drain("n0")
+        try await world.finish()
+        #expect(drain.plan?.downtime == [] && drain.result?.downtime == [low.title])
+    }
+
+    @Test(
+        "keeps a pod whose replacement lacks its sidecar, until downtime is allowed", arguments: [false, true],
+        [false, true])
+    func lostSidecar(surges: Bool, failsAfterDryRun: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        let web = try ModelWorkload("web", allowsSurge: surges)
+        web.injectsSidecar = true
+        try await world.add(web, on: ["n0", "n0", "n1"])
+        web.injectsSidecar = false
+        web.injectsInDryRuns = failsAfterDryRun
+        let first: ModelCommand = world.drain("n0")
+        try await world.run(seconds: 60)
+        #expect(first.hasSaid("lack the container proxy") && world.evictions == (failsAfterDryRun && !surges ? 1 : 0))
+        first.isInterrupted = true
+        try await world.finish()
+        let second: ModelCommand = world.drain("n0", allowsDowntime: true)
+        try await world.finish()
+        #expect(first.result?.hasProtectedPods == true && second.hasSucceeded)
     }
 
     @Test("evicts no second pod if only the first replacement shows that the sidecar is missing")
     func lostSidecarBehindQuota() async throws {
-        let workload = try ModelWorkload("w0", replicas: 4, cpu: "1", allowsSurge: true)
-        workload.injectsSidecar = true
-        let world = try await RebalancingWorld(seed: 1, nodes: 2, [workload])
-        workload.injectsSidecar = false
-        workload.rejectsDryRuns = true
-        let command = drain(world)
-        try await world.run(seconds: 300) { _ in command.result != nil }
-        #expect(world.evictions == 1 && staying(command).map { $0.contains("lacks the container proxy") } == [true])
+        let world = try RebalancingWorld(nodes: 2)
+        let web = try ModelWorkload("web")
+        web.injectsSidecar = true
+        try await world.add(web, on: ["n0", "n0", "n1"])
+        web.injectsSidecar = false
+        web.rejectsDryRuns = true
+        world.drain("n0")
+        try await world.run(seconds: 60)
+        #expect(world.evictions == 1)
     }
 
-    @Test("waits for a webhook that answers 429", arguments: [false, true], [false, true])
-    func busyWebhook(surges: Bool, forbidsNodeNames: Bool) async throws {
-        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1, replicas: 2, surges: surges)
-        world.forbidsNodeNames = forbidsNodeNames
-        world.denied = ["w0"]
-        let command = drain(world)
-        try await world.run(seconds: 400)
-        #expect(command.result == nil && world.removals == 0)
-        world.denied = []
-        try await world.run(seconds: 60) { _ in command.result != nil }
-        #expect(command.hasSucceeded && world.violations == [])
-    }
-
-    @Test("lets a later run undo a surge whose eviction is never allowed")
-    func abandonedBehindWebhook() async throws {
-        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1)
-        world.forbidsNodeNames = true
-        world.denied = ["w0"]
-        _ = drain(world)
-        try await world.run(seconds: 20)
-        world.crash()
-        try await world.run(seconds: 1)
-        #expect(world.workloads[0].pods.count == 2)
-        world.startCommand()
-        try await finish(world)
-    }
-
-    @Test(
-        "keeps a single replica that cannot surge, and says why",
-        arguments: ["has restarted", "no node", "exceeded quota"])
-    func stays(reason: String) async throws {
-        let world = try await RebalancingWorld.even(nodes: reason == "no node" ? 1 : 2, workloads: 1)
-        if reason == "has restarted" { world.workloads[0].crashDelay = .seconds(1) }
-        world.workloads[0].hasFullQuota = reason == "exceeded quota"
-        let command = drain(world)
-        try await finish(world)
-        #expect(
-            staying(command).map { $0.contains(reason) && $0.contains("downtime") } == [true], "\(staying(command))")
-    }
-
-    @Test("takes a Service's last endpoint only if the plan has listed it", arguments: 0...2, [false, true])
-    func primary(method: Int, isListed: Bool) async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3, surges: method < 2)
-        world.forbidsNodeNames = method == 1
-        world.services[PodName("default", "primary")] = ["role": "primary"]
-        let name = world.workloads[0].pods[0].metadata.name
-        func promote() { world.workloads[0].change(pod: name) { $0.metadata.labels["role"] = "primary" } }
-        if isListed { promote() }
-        let command = drain(world)
-        try await world.run(seconds: 1)
-        promote()
-        try await world.run(seconds: 300) { _ in command.result != nil }
-        #expect(command.result != nil)
-        #expect(command.plan?.downtime == (isListed ? ["Service default/primary"] : []))
-        #expect(staying(command).map { $0.contains("downtime of Service default/primary") } == (isListed ? [] : [true]))
+    @Test("repeats an eviction while it is refused", arguments: [403, 429, 500], [false, true])
+    func refused(status: Int, allowsDowntime: Bool) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 1, replicas: 2)
+        world.workloads[0].refusal = status
+        let drain: ModelCommand = world.drain("n0", allowsDowntime: allowsDowntime)
+        try await world.run(seconds: 200)
+        #expect(drain.hasSaid("a webhook says no"))
+        world.workloads[0].refusal = nil
+        try await world.finish()
+        #expect(drain.hasSucceeded)
     }
 
     @Test("evicts the only pods of two workloads one after the other if they share a Service")
     func sharedService() async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 2, surges: false)
-        world.services[PodName("default", "both")] = ["tier": "all"]
-        try await world.run(seconds: 20)
-        let command = world.startCommand(draining: world.workloads.map { $0.pods[0].spec.nodeName }, probation: 20)
-        try await world.run(seconds: 120) { world in
-            command.result != nil
-                || !world.workloads.flatMap(\.pods).contains {
-                    $0.isActive && $0.isAvailable(minReadySeconds: 15, now: world.now)
-                }
+        let world = try RebalancingWorld(nodes: 2)
+        for name in ["a", "b"] { try await world.add(ModelWorkload(name, allowsSurge: false), on: ["n0"]) }
+        world.services = [PodName("default", "all"): ["tier": "all"]]
+        let drain: ModelCommand = world.drain("n0")
+        try await world.run(seconds: 100) { world in
+            #expect(world.workloads.contains { !$0.readyPods.isEmpty })
+            return drain.isOver
         }
-        #expect(command.hasSucceeded && command.plan?.downtime == ["Deployment default/w0", "Deployment default/w1"])
+        #expect(drain.hasSucceeded && drain.plan?.downtime == world.workloads.map(\.title))
     }
 
     @Test(
-        "keeps the majority of a StatefulSet that has one",
-        arguments: [(2, 2, 1), (3, 3, 2), (3, 2, nil), (4, 3, nil), (5, 4, 3), (5, 2, 1)] as [(Int, Int, Int?)])
-    func quorum(replicas: Int, ready: Int, readyMin: Int?) {
-        var engine = SchedulerEngine()
-        engine.upsert(NodeDescription(name: "a", labels: [:], allocatable: ResourceAmounts(pods: 9)))
-        for number in 0..<ready {
-            var pod = PodDescription(
-                name: PodName("default", "db-\(number)"), uid: "\(number)", nodeName: "a",
-                requests: PodRequests(exact: ResourceAmounts()))
-            (pod.owner, pod.isReplica, pod.mobility.isReady, pod.mobility.ownerKind) = ("db", true, true, "StatefulSet")
-            engine.upsert(pod, now: .zero)
+        "takes the endpoint of a Service that selects a label from run time only if the plan has listed it",
+        arguments: [false, true])
+    func primary(isListed: Bool) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 1, replicas: 2)
+        let web: ModelWorkload = world.workloads[0]
+        let old: CoreV1.Pod = try #require(web.pods.first { $0.spec.nodeName == "n0" })
+        world.services = [PodName("default", "primary"): ["role": "primary"]]
+        let drain: ModelCommand = world.drain("n0")
+        if !isListed { try await world.run(seconds: 1) }
+        web.change(pod: old.metadata.name) { $0.metadata.labels["role"] = "primary" }
+        try await world.run(seconds: 100)
+        #expect(drain.hasSucceeded == isListed && drain.plan?.downtime == (isListed ? ["Service default/primary"] : []))
+    }
+
+    @Test("spends at most a tenth of its timeout on the probations of a workload")
+    func timeout() async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        try await world.add(ModelWorkload("web"), on: Array(repeating: "n0", count: 6))
+        world.startPermille = 1000
+        let drain: ModelCommand = world.drain("n0", probation: 30, timeout: 60)
+        #expect(try await world.run(seconds: 60) { _ in drain.hasSucceeded })
+        #expect(drain.plan?.shortenedProbation == .seconds(1) && world.outages == [])
+    }
+
+    @Test("gives the extra pod of a surge of version 0.5.0 to its ReplicaSet")
+    func earlierSurge() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 3, workloads: 1, replicas: 2)
+        let web: ModelWorkload = world.workloads[0]
+        let (old, extra, set) = (web.pods[0].metadata, web.pods[1].metadata.name, web.sets[0])
+        let record = "\(old.name) \(old.uid) n0 \(extra) n1 \(set.metadata.name) \(set.metadata.uid)"
+        web.change(pod: extra) {
+            $0.metadata.ownerReferences = set.deploymentReference.map { [$0] } ?? []
+            $0.metadata.labels[DetachedPod.label] = "command"
+            $0.metadata.annotations = ["scheduling.martlet.dev/move": record, DetachedPod.leaseAnnotation: "other 1"]
         }
-        let conditions = MoveConditions(
-            options: PlanOptions(), owners: ["db": OwnerDescription(replicas: replicas)], nowSeconds: 0)
-        let move = PodMove(pod: PodName("default", "db-0"), uid: "0", from: "a", to: "")
-        var pods = UnplacedPods()
-        let method = pods.decision(for: LeavingPod(move, after: [:], in: engine, conditions), nil, accepted: [])
-        let needed = "an eviction would leave \(ready - 1) of \(replicas) pods ready, which may cause downtime"
-        #expect(method == readyMin.map { .eviction(readyMin: $0) } ?? .needed(needed))
+        web.changeSpec { $0.replicas = 1 }
+        world.drain(try #require(Set(["n0", "n1", "n2"]).subtracting(web.nodes).first))
+        try await world.finish()
+        #expect(web.activePods.map(\.metadata.annotations) == [[:]] && world.outages == [])
     }
 }

@@ -6,7 +6,11 @@ import SchedulerEngine
 import Wire
 
 /// The requests that moves make, answered from a ``RebalancingWorld``. Only one task uses it.
+///
+/// Before any request, another run may take a whole step.
 final class ModelAPI: APIClient, @unchecked Sendable {
+    private static let conflict = APIError(code: 409, reason: .conflict, message: "the object has changed")
+
     private unowned let world: RebalancingWorld
 
     init(_ world: RebalancingWorld) { self.world = world }
@@ -18,82 +22,73 @@ final class ModelAPI: APIClient, @unchecked Sendable {
         return found
     }
 
-    private func pod(at address: ResourceAddress) throws(APIError) -> CoreV1.Pod {
-        guard let pod = try workload(of: address.name).pods.first(where: { $0.metadata.name == address.name }) else {
-            throw .unknownPath
-        }
-        return pod
+    private func object(at address: ResourceAddress) throws(APIError) -> Message {
+        let candidates: [Message] =
+            switch address.resource.name {
+            case "nodes": world.nodes.map(\.tree)
+            case "replicasets": try workload(of: address.name).sets.map(\.tree)
+            default: try workload(of: address.name).pods.map(\.tree)
+            }
+        guard let found = candidates.first(where: { $0.objectMeta.name == address.name }) else { throw .unknownPath }
+        return found
     }
 
-    private static let conflict = APIError(code: 409, reason: .conflict, message: "the pod has changed")
-
-    func get(_ address: ResourceAddress) throws(APIError) -> Message {
-        guard address.type === AppsV1.ReplicaSet.messageType else { return try pod(at: address).tree }
-        guard let set = try workload(of: address.name).sets.first(where: { $0.metadata.name == address.name }) else {
-            throw .unknownPath
-        }
-        return set.tree
+    func get(_ address: ResourceAddress) async throws(APIError) -> Message {
+        await world.interleave()
+        return try object(at: address)
     }
 
-    /// Understands the values of labels, and the name of a node.
-    func list(_ address: ResourceAddress, _ options: ListOptions) -> ObjectList {
-        if address.resource.name == "resourcequotas" {
-            let quotas = world.workloads.filter(\.hasFullQuota).map { _ in StoredObject(CoreV1.ResourceQuota().tree) }
-            return ObjectList(items: quotas, resourceVersion: ResourceVersion(1))
-        }
+    /// Lists pods. Understands the values of labels, and the name of a node.
+    func list(_ address: ResourceAddress, _ options: ListOptions) async -> ObjectList {
+        await world.interleave()
         let selection: Selection = options.selection
-        let labels: [String] = selection.labels.split(separator: ",").map(String.init)
+        let labels: [[String]] = selection.labels.split(separator: ",").map {
+            $0.split(separator: "=").map { String($0) }
+        }
         let pods: [CoreV1.Pod] = world.workloads.flatMap(\.pods).filter { pod in
-            Set(pod.metadata.labels.map { "\($0)=\($1)" }).isSuperset(of: labels)
+            labels.allSatisfy { pod.metadata.label($0[0]) == $0[1] }
                 && (selection.fields.isEmpty || selection.fields == "spec.nodeName=\(pod.spec.nodeName)")
         }
         return ObjectList(items: pods.map { StoredObject($0.tree) }, resourceVersion: ResourceVersion(1))
     }
 
-    func create(_ object: Message, at address: ResourceAddress, _ options: WriteOptions) throws(APIError) -> Message {
-        let pod = CoreV1.Pod(unchecked: object)
-        let workload: ModelWorkload = try workload(of: pod.metadata.generateName)
-        if workload.hasFullQuota || workload.rejectsDryRuns { throw RebalancingWorld.quotaError }
-        if world.forbidsNodeNames, !pod.spec.nodeName.isEmpty { throw .badRequest("nodeName is forbidden") }
-        if options.isDryRun { return workload.admitted(pod, isDryRun: true).tree }
-        try world.write { () throws(APIError) in
-            guard !workload.pods.contains(where: { $0.metadata.name == pod.metadata.name }) else {
-                throw APIError(code: 409, reason: .alreadyExists, message: "the pod exists")
-            }
-            workload.add(pod, world.now)
+    func create(_ object: Message, at address: ResourceAddress, _ options: WriteOptions) async throws(APIError)
+        -> Message
+    {
+        await world.interleave()
+        if address.subresource == "eviction" {
+            let pod = CoreV1.Pod(unchecked: try self.object(at: address))
+            try world.evict(pod, of: try workload(of: address.name), isDryRun: options.isDryRun)
+            return object
         }
-        return object
+        let pod = CoreV1.Pod(unchecked: object)
+        precondition(options.isDryRun && pod.spec.nodeName.isEmpty, "moves create no pod, and name no node")
+        let workload: ModelWorkload = try workload(of: pod.metadata.generateName)
+        if workload.hasFullQuota || workload.rejectsDryRuns {
+            throw APIError(code: 403, reason: .forbidden, message: "exceeded quota").triggered(by: .quota)
+        }
+        return workload.admitted(pod, isDryRun: true).tree
     }
 
-    /// The only patch of a node is a cordon.
-    func patch(_ address: ResourceAddress, _ patch: Patch, _ options: WriteOptions) throws(APIError) -> Message {
-        if options.isDryRun { return CoreV1.Pod().tree }
-        guard address.type === CoreV1.Pod.messageType else {
-            try world.write { world.change(node: address.name ?? "") { $0.isUnschedulable = true } }
-            return CoreV1.Node().tree
-        }
+    func patch(_ address: ResourceAddress, _ patch: Patch, _ options: WriteOptions) async throws(APIError) -> Message {
+        await world.interleave()
+        if options.isDryRun { return try object(at: address) }
         try world.write { () throws(APIError) in
-            let old: CoreV1.Pod = try pod(at: address)
+            let old: Message = try object(at: address)
             var issues: [String] = []
-            let new: CoreV1.Pod
-            do {
-                new = CoreV1.Pod(
-                    unchecked: try ObjectPatch(.merge, patch.body, issues: &issues).apply(to: old.tree).object)
-            } catch { throw .badRequest("\(error)") }
-            guard new.metadata.resourceVersion == old.metadata.resourceVersion else { throw Self.conflict }
-            try workload(of: address.name).change(pod: old.metadata.name) { $0 = new }
+            let new: Message
+            do { new = try ObjectPatch(.merge, patch.body, issues: &issues).apply(to: old).object } catch {
+                throw .badRequest("\(error)")
+            }
+            guard new.objectMeta.resourceVersion == old.objectMeta.resourceVersion else { throw Self.conflict }
+            if let node = CoreV1.Node(new) { return world.change(node: node.metadata.name) { $0 = node } }
+            try workload(of: address.name).change(pod: old.objectMeta.name) { $0 = CoreV1.Pod(unchecked: new) }
         }
-        return CoreV1.Pod().tree
+        return try object(at: address)
     }
 
     func delete(_ address: ResourceAddress, _ options: DeleteOptions) throws(APIError) -> Message {
-        if options.isDryRun { return CoreV1.Pod().tree }
-        try world.write { () throws(APIError) in
-            let old: CoreV1.Pod = try pod(at: address)
-            guard options.resourceVersion?.text == old.metadata.resourceVersion else { throw Self.conflict }
-            try workload(of: address.name).delete(old, world.now)
-        }
-        return CoreV1.Pod().tree
+        throw .methodNotAllowed
     }
 
     func watch(_ address: ResourceAddress, _ options: WatchOptions) throws(APIError) -> any WatchStream {

@@ -4,60 +4,62 @@ import Kubernetes
 @testable import Moves
 @testable import Scheduler
 import SchedulerEngine
+import SeededRandomness
+import Testing
 import Wire
 
-/// A process of `martlet drain` or `martlet rebalance` in a ``RebalancingWorld``. It has its own engine, so it cannot
-/// steer the scheduler.
+/// A process of `martlet drain` or `martlet rebalance` in a ``RebalancingWorld``.
 final class ModelCommand: CommandedCluster {
-    var request = RebalanceRequest(nil)
+    let settings: MoveSettings
     var isInterrupted = false
+    var isKilled = false
+    private(set) var isStepping = false
     private(set) var output: [String] = []
     private(set) var plan: MoveReport?
     /// Set when it has ended.
     private(set) var result: MoveReport?
 
     private unowned let world: RebalancingWorld
-    private let settings: MoveSettings
-    private var recovery: Rebalancer<ModelCommand>?
-    private var run: CommandRun<ModelCommand>?
-    private var engine = SchedulerEngine()
-    private var seenChanges: UInt64?
-    private var seenPods: Set<PodName> = []
+    private var leftovers = Leftovers(of: .command)
+    private var run: (any CommandRun)?
 
-    /// - Parameter nodes: To drain; none to rebalance.
-    init(_ world: RebalancingWorld, draining nodes: [String], probation: Int, timeout: Int?) {
+    init(_ world: RebalancingWorld, _ settings: MoveSettings) {
         self.world = world
-        var settings = MoveSettings()
-        settings.probation = .seconds(probation)
-        settings.timeout = timeout.map { .seconds($0) }
-        if !nodes.isEmpty { settings.drain = MoveSettings.Drain() }
-        settings.drain?.nodes = nodes
         self.settings = settings
     }
 
+    var isOver: Bool { result != nil || isKilled }
     /// Whether its exit status is 0.
     var hasSucceeded: Bool { result.map { $0.failure == nil && $0.pods.allSatisfy(\.hasLeft) } ?? false }
 
+    func hasSaid(_ text: String) -> Bool { output.contains { $0.contains(text) } }
+
     /// Takes the steps of ``MoveCommand`` one by one.
     func step() async {
-        guard result == nil else { return }
-        if var current = run {
-            if await current.step(isInterrupted: isInterrupted) {
-                await current.finish()
-                result = current.report
-            }
-            current.rebalancer.progress.checkInvariants()
-            run = result == nil ? current : nil
-            return
+        guard !isOver, !isStepping else { return }
+        isStepping = true
+        defer { isStepping = false }
+        guard var current = run else { return await start() }
+        if isInterrupted, current.report.failure == nil { current.stop(because: "the command was interrupted") }
+        if await current.step() {
+            await current.finish()
+            result = current.report
         }
-        if recovery == nil { recovery = await CommandRun.recovery(of: self, settings) }
-        guard var current = recovery else { return }
-        await current.step()
-        recovery = current
-        guard !current.awaitsMoves(before: settings) else { return }
-        recovery = nil
+        run = result == nil ? current : nil
+    }
+
+    private func start() async {
         do throws(APIError) {
-            var new = try CommandRun(self, settings)
+            var ending: Leftovers = leftovers
+            let isSettled: Bool = try await ending.step(in: self, reader: client)
+            leftovers = ending
+            guard isSettled else { return }
+            var new: any CommandRun
+            if let drain = settings.drain {
+                new = DrainRun(drain, settings, in: self)
+            } else {
+                new = try RebalanceRun(settings, in: self)
+            }
             try await new.prepare()
             plan = new.report
             try await new.start()
@@ -69,40 +71,18 @@ final class ModelCommand: CommandedCluster {
     }
 
     var now: Timestamp { world.now }
-    var uptime: Duration { world.uptime }
     var client: any APIClient { world.client }
-    var policy: MartletSchedulingV1.SchedulingPolicy? { nil }
-    var changes: UInt64 { world.changes }
     var markedNodes: MarkedNodes { world.markedNodes }
-    var owners: [String: OwnerDescription]? { world.owners }
+    var owners: [String: OwnerDescription] { world.owners }
 
-    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer? {
-        if seenChanges != world.changes {
-            seenChanges = world.changes
-            let present = Set(world.pods.values.map(\.name))
-            for name in seenPods.subtracting(present) { engine.remove(pod: name) }
-            seenPods = present
-            for (name, selector) in world.services { engine.update(service: name, selector: selector) }
-            for node in world.nodes { engine.upsert(node) }
-            for pod in world.pods.values.sorted(by: { $0.uid < $1.uid }) { engine.upsert(pod, now: uptime) }
-        }
-        return body(&engine)
+    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer {
+        world.ask(body)
     }
 
-    func plan(
-        _ limits: ConsolidationLimits, for request: RebalanceRequest
-    ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus { try world.plan(limits, for: request) }
-
-    func describe(_ pod: CoreV1.Pod) -> PodDescription { PodDescription(pod) }
-    func ownerGeneration(of pod: PodName) -> Int? { world.ownerGeneration(of: pod) }
-    func evict(_ move: PodMove, isDryRun: Bool) throws(APIError) { try world.evict(move, isDryRun: isDryRun) }
-
-    func setTaint(_ isTainted: Bool, on node: String) throws(APIError) {
-        try world.write { world.set(MarkedNodes.commandTaint, isTainted, on: node) }
+    func plan(_ limits: ConsolidationLimits) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+        try world.plan(limits)
     }
 
-    func publish(_ report: RebalanceReport, onlyIf request: RebalanceRequest?) -> Bool { true }
-    func report(_ outcome: RebalanceProgress.Outcome) { say("\(outcome)") }
     func warn(_ message: String) { say(message) }
-    func say(_ line: String) { output.append("\(world.second): \(line)") }
+    func say(_ line: String) { if !output.contains(line) { output.append(line) } }
 }

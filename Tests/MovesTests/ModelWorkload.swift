@@ -16,10 +16,6 @@ final class ModelWorkload {
     var podChanges: [(name: String, pod: CoreV1.Pod?)] = []
     /// Ready pods that were deleted although their set needed them.
     private(set) var lostPods: [String] = []
-    /// Those that a scale-down has deleted before its controller saw an eviction. No client can prevent that.
-    private(set) var lostToUnseenEvictions: [String] = []
-    /// The number of pods that the ReplicaSet controller deleted at the end of a surge.
-    private(set) var retiredPods = 0
     /// Pods that are created from now on restart after this time.
     var crashDelay: Duration?
     /// By the UID of the pod.
@@ -31,6 +27,10 @@ final class ModelWorkload {
     var injectsInDryRuns = false
     /// As a quota does that has room for the replicas only.
     var rejectsDryRuns = false
+    /// A disruption budget; nil for none.
+    var minAvailable: Int?
+    /// The status with which a webhook refuses its evictions.
+    var refusal: Int?
     /// A pod whose eviction the controller sees late, as it was before.
     private var stale: (pod: CoreV1.Pod, until: Timestamp)?
     private var evictions: Set<String> = []
@@ -38,9 +38,8 @@ final class ModelWorkload {
     private var podsEver = 0
     private var revision = 0
 
-    init(_ name: String, replicas: Int, cpu: String, allowsSurge: Bool, maxSurge: Int = 1, minReadySeconds: Int = 0)
-        throws
-    {
+    /// - Parameter spec: Further fields of its pods, in YAML, each followed by a comma.
+    init(_ name: String, replicas: Int = 1, cpu: String = "850m", allowsSurge: Bool = true, spec: String = "") throws {
         self.name = name
         let text = """
             apiVersion: apps/v1
@@ -48,23 +47,22 @@ final class ModelWorkload {
             metadata: {namespace: default, name: \(name), uid: \(name), generation: 1}
             spec:
               replicas: \(replicas)
-              minReadySeconds: \(minReadySeconds)
               revisionHistoryLimit: 0
-              strategy: {rollingUpdate: {maxSurge: \(allowsSurge ? maxSurge : 0), maxUnavailable: \(allowsSurge ? 0 : 1)}}
+              strategy: {rollingUpdate: {maxSurge: \(allowsSurge ? 1 : 0), maxUnavailable: \(allowsSurge ? 0 : 1)}}
               selector: {matchLabels: {app: \(name)}}
               template:
                 metadata: {labels: {app: \(name), tier: all}}
-                spec: {containers: [{name: main, image: main, resources: {requests: {cpu: "\(cpu)", memory: 1Mi}}}]}
+                spec: {\(spec) containers: [{name: main, image: main, resources: {requests: {cpu: "\(cpu)", memory: 1Mi}}}]}
             """
         deployment = AppsV1.Deployment(unchecked: try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object)
     }
 
     var replicas: Int { deployment.wanted }
-    var allowsSurge: Bool { deployment.maxSurge > 0 }
+    var title: String { "Deployment default/\(name)" }
+    var activePods: [CoreV1.Pod] { pods.filter { !$0.metadata.isBeingDeleted } }
+    var nodes: [String] { activePods.map(\.spec.nodeName).sorted() }
 
-    func availablePods(now: Timestamp) -> [CoreV1.Pod] {
-        pods.filter { $0.isActive && $0.isAvailable(minReadySeconds: deployment.spec.minReadySeconds, now: now) }
-    }
+    var readyPods: [CoreV1.Pod] { activePods.filter(\.isReady) }
 
     func changeSpec(_ change: (inout AppsV1.DeploymentSpec) -> Void) {
         change(&deployment.spec)
@@ -89,7 +87,7 @@ final class ModelWorkload {
 
     func evict(pod name: String, now: Timestamp, seenAfter delay: Duration) {
         stale = pods.first { $0.metadata.name == name }.map { ($0, now + delay) }
-        change(pod: name) { $0.metadata.deletionTimestamp = now }
+        change(pod: name) { $0.metadata.deletionTimestamp = now + .seconds(30) }
     }
 
     /// Runs each controller once, and returns whether they had a reason to.
@@ -155,7 +153,7 @@ final class ModelWorkload {
         return pod
     }
 
-    func add(_ new: CoreV1.Pod, _ now: Timestamp) {
+    private func add(_ new: CoreV1.Pod, _ now: Timestamp) {
         var pod: CoreV1.Pod = admitted(new)
         podsEver += 1
         pod.metadata.uid = "\(name)-\(podsEver)"
@@ -175,17 +173,13 @@ final class ModelWorkload {
         sets[index] = set
     }
 
-    func delete(_ pod: CoreV1.Pod, _ now: Timestamp) {
+    private func delete(_ pod: CoreV1.Pod, _ now: Timestamp) {
         guard pods.contains(where: { $0.metadata.uid == pod.metadata.uid && $0.isActive }) else { return }
         change(pod: pod.metadata.name) { $0.metadata.deletionTimestamp = now }
-        let isExtra: Bool = pod.metadata.controllerReference?.kind == "Deployment"
-        if !isExtra, SurgeRecord(on: pod) != nil { retiredPods += 1 }
-        let owner: String? = SurgeRecord(on: pod)?.setUID ?? pod.metadata.controllerReference?.uid
+        let owner: String? = pod.metadata.controllerReference?.uid
         let ready: Int = pods.count { $0.isActive && $0.isReady && $0.metadata.controllerReference?.uid == owner }
-        let needed: Int = sets.first { $0.metadata.uid == owner }?.size ?? 0
-        // An extra pod is not owed to the set, unless it is the only one that serves.
-        guard pod.isReady, ready < (isExtra ? min(needed, 1) : needed) else { return }
-        lostPods.append(pod.metadata.name)
-        if stale != nil { lostToUnseenEvictions.append(pod.metadata.name) }
+        guard pod.isReady, ready < sets.first(where: { $0.metadata.uid == owner })?.size ?? 0 else { return }
+        // No client can keep a scale-down from deleting a pod before its controller has seen an eviction.
+        if stale == nil { lostPods.append(pod.metadata.name) }
     }
 }

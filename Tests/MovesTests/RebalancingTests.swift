@@ -1,5 +1,5 @@
+import APIClient
 import APIErrors
-import Foundation
 import Kubernetes
 @testable import Moves
 @testable import Scheduler
@@ -8,90 +8,71 @@ import SeededRandomness
 import Testing
 import Wire
 
-@Suite("Rebalancing")
-struct RebalancingTests {
-    private func world(nodes: Int, workloads: Int, replicas: Int = 1, surges: Bool = true) async throws
-        -> RebalancingWorld
-    {
-        try await .even(nodes: nodes, workloads: workloads, replicas: replicas, surges: surges)
-    }
-
-    private func expect(
-        _ phase: String, of world: RebalancingWorld, _ note: String = "", at location: SourceLocation = #_sourceLocation
-    ) async throws {
-        let isReached: Bool = try await world.run(seconds: 900) { $0.status.phase == phase && $0.isClean }
-        #expect(isReached, "\(note) \(world.status.phase): \(world.status.message)", sourceLocation: location)
-        #expect(world.violations == [], "\(note)", sourceLocation: location)
+@Suite("The policy")
+struct PolicyTests {
+    private func balance(_ world: RebalancingWorld, seconds: Int = 300) async throws -> Bool {
+        try await world.run(seconds: seconds) { $0.status.phase == "Balanced" && $0.isClean }
     }
 
     @Test("keeps workloads available through faults, and terminates")
     func withFaults() async throws {
-        var evictionsDuringFaults = 0
-        for seed in Seeds.of(1...12, short: [1]) {
-            let workloads = try (0..<8).map {
-                try ModelWorkload(
-                    "w\($0)", replicas: 1 + $0 % 3, cpu: "1", allowsSurge: $0 < 5, minReadySeconds: $0 % 2 * 4)
-            }
-            let world = try await RebalancingWorld(seed: seed, nodes: 9, workloads)
+        for seed in Seeds.of(1...20) {
+            let world: RebalancingWorld = try await .even(
+                seed: seed, nodes: 5, workloads: 6, replicas: 2, surges: seed % 2 == 0)
+            world.rebalance()
+            world.faultsPermille = 10
+            try await world.run(seconds: 120)
+            world.endFaults()
+            try await world.run(seconds: 60)
             world.rebalance { $0.maxEvictionsPerHour = 1000 }
-            world.faultsPermille = 20
-            try await world.run(seconds: 150)
-            evictionsDuringFaults += world.removals
-            world.faultsPermille = 0
-            let rests: Bool = try await world.run(seconds: 900) {
-                $0.status.phase != "Moving" && $0.status.moves.isEmpty && $0.markedNodes.tainted.isEmpty
-            }
-            #expect(rests, "seed \(seed), with lasting faults")
-            for workload in workloads {
-                workload.hasFailingImage = false
-                workload.hasFullQuota = false
-            }
-            try await world.run(seconds: 900) { $0.isFullyAvailable && $0.isClean }
-            world.skip(seconds: 25 * 3600)
-            try await expect("Balanced", of: world, "seed \(seed)")
+            try await world.run(seconds: 2)
+            #expect(try await balance(world, seconds: 900), "seed \(seed): \(world.status.message)")
+            #expect(world.violations == [], "seed \(seed)")
         }
-        if Seeds.areAll { #expect(evictionsDuringFaults >= 3 * 12) }
     }
 
     @Test("packs 36 single replicas from twelve nodes onto at most five in five minutes, and none is ever unavailable")
     func singleReplicas() async throws {
-        let world = try await world(nodes: 12, workloads: 36)
-        #expect(world.nodesInUse == 12)
-        world.rebalance { $0.probation = nil }
-        try await world.run(seconds: 300) { !$0.isFullyAvailable || $0.status.phase == "Balanced" }
-        #expect(world.isFullyAvailable)
-        #expect(world.nodesInUse <= 5)
-        try await expect("Balanced", of: world)
+        let world: RebalancingWorld = try await .even(nodes: 12, workloads: 36)
+        world.rebalance()
+        #expect(try await balance(world))
+        #expect(world.nodesInUse <= 5 && world.outages == [] && world.violations == [])
+        #expect(world.status.freedNodes == 12 - world.nodesInUse && world.status.evictions == world.evictions)
+    }
+
+    @Test("keeps room for the loss of a node by default, as the command does")
+    func defaults() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 4, workloads: 4)
+        world.rebalance { $0.options = nil }
+        #expect(try await balance(world))
+        #expect(world.nodesInUse == 2 && world.status.nodeLoss?.survives == true)
     }
 
     @Test("finishes after a crash before or after any write", arguments: [true, false])
     func crashes(surges: Bool) async throws {
         for point in Seeds.points(from: 1) {
-            let world = try await world(nodes: 4, workloads: 2, replicas: 2, surges: surges)
-            world.crashPoint = point
+            let world: RebalancingWorld = try await .even(nodes: 3, workloads: 1, replicas: 3, surges: surges)
+            let crashPoint: Int = world.points + point
+            world.crashPoint = crashPoint
             world.rebalance()
-            try await expect("Balanced", of: world, "point \(point)")
-            #expect(world.nodesInUse == 2 && world.removals == 2, "point \(point)")
-            if world.points < point { break }
+            try await world.run(seconds: 300) { $0.nodesInUse == 2 && $0.status.phase == "Balanced" && $0.isClean }
+            #expect(world.nodesInUse == 2 && world.isClean && world.violations == [], "point \(point)")
+            if world.points < crashPoint { return }
         }
     }
 
-    @Test(
-        "removes no pod too many if a scale-down comes before or after any write", arguments: [true, false],
-        Seeds.cases([2, 3]))
-    func scaleDowns(surges: Bool, replicas: Int) async throws {
+    @Test("loses no last pod if a scale-down comes before or after any write", arguments: [true, false])
+    func scaleDowns(surges: Bool) async throws {
         for point in Seeds.points(from: 1) {
-            let workloads = try (0..<2).map {
-                try ModelWorkload("w\($0)", replicas: replicas, cpu: "1", allowsSurge: surges)
-            }
-            let world = try await RebalancingWorld(seed: UInt64(point), nodes: 2 * replicas, workloads)
-            world.scaleDownPoint = point
-            world.hasSlowControllers = true
+            let world = try RebalancingWorld(nodes: 3)
+            try await world.add(ModelWorkload("web", allowsSurge: surges), on: ["n0", "n1"])
+            try await world.add(ModelWorkload("base", cpu: "7"), on: ["n2"])
+            let scaleDownPoint: Int = world.points + point
+            world.scaleDownPoint = scaleDownPoint
             world.rebalance()
-            try await world.run(seconds: 60) { $0.points >= point }
-            try await world.run(seconds: 15)
-            #expect(world.violations == [] && world.status.phase != "Paused", "point \(point): \(world.status.message)")
-            if world.points < point { break }
+            try await world.run(seconds: 60)
+            #expect(world.outages == [] && world.violations == [], "point \(point)")
+            if world.points < scaleDownPoint { return }
         }
     }
 
@@ -102,196 +83,192 @@ struct RebalancingTests {
 
     @Test("pauses after one move if no new pod can start, whoever leads", arguments: [true, false])
     func failingImages(surges: Bool) async throws {
-        let world = try await world(nodes: 6, workloads: 3, replicas: 2, surges: surges)
+        let world: RebalancingWorld = try await .even(nodes: 4, workloads: 4, replicas: 2, surges: surges)
         for workload in world.workloads { workload.hasFailingImage = true }
         world.rebalance()
-        try await expect("Paused", of: world)
+        #expect(try await world.run(seconds: 100) { $0.status.phase == "Paused" })
         world.crash()
-        // A workload that still lacks a pod keeps rebalancing paused for more than an hour.
-        world.skip(seconds: surges ? 3000 : 100_000)
-        try await world.run(seconds: 30)
-        #expect(world.stored.status.conditions.map(\.reason) == ["ReplacementNotAvailable"])
-        #expect(world.removals == (surges ? 0 : 1))
-        for workload in world.workloads { workload.hasFailingImage = false }
-        world.rebalance()
-        try await expect("Balanced", of: world)
-        #expect(world.stored.status.conditions.isEmpty)
+        try await world.run(seconds: 100)
+        #expect(
+            world.status.message.contains("ImagePullBackOff") && world.isClean && world.evictions == (surges ? 0 : 1))
     }
 
-    @Test("keeps the old pods if replacements restart during their probation", arguments: [true, false])
-    func probation(surges: Bool) async throws {
-        let world = try await world(nodes: 6, workloads: 3, replicas: 2, surges: surges)
-        for workload in world.workloads { workload.crashDelay = .seconds(10) }
-        world.rebalance { $0.probation = nil }
-        try await expect("Paused", of: world)
-        #expect(world.status.message.contains("has restarted"))
-        #expect(world.removals == (surges ? 0 : 1))
-    }
-
-    @Test("pauses if a replacement fails after its probation")
-    func laterFailure() async throws {
-        let world = try await world(nodes: 8, workloads: 8)
-        for workload in world.workloads { workload.crashDelay = .seconds(8) }
+    @Test("pauses if a replacement restarts, and keeps the old pod if that is during the probation", arguments: [1, 8])
+    func restarts(seconds: Int) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 2)
+        for workload in world.workloads { workload.crashDelay = .seconds(seconds) }
         world.rebalance()
-        try await expect("Paused", of: world)
-        #expect(world.stored.status.conditions.map(\.reason) == ["ReplacementFailed"])
-        #expect(world.removals <= 3)
+        #expect(try await world.run(seconds: 100) { $0.status.phase == "Paused" && $0.isClean })
+        let reason: String? = world.stored.status.conditions.first?.reason
+        #expect(reason == (seconds == 1 ? "ReplacementNotAvailable" : "ReplacementFailed"))
+        #expect(world.evictions == (seconds == 1 ? 0 : 1))
     }
 
     @Test("waits for a replacement as long as its Deployment does", arguments: [(1800, 1), (100, 0)])
-    func deadline(seconds: Int, removals: Int) async throws {
-        let world = try await world(nodes: 2, workloads: 2)
+    func deadline(seconds: Int, evictions: Int) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 2)
         for workload in world.workloads { workload.changeSpec { $0.progressDeadlineSeconds = seconds } }
+        world.startPermille = 0
+        try await world.run(seconds: 3)
         world.rebalance()
-        try await world.run(seconds: 30) { $0.status.moves.first?.phase == "Surging" }
-        world.skip(seconds: 400)
-        try await expect(removals == 0 ? "Paused" : "Balanced", of: world)
-        #expect(world.removals == removals)
+        try await world.run(seconds: 700)
+        world.startPermille = 1000
+        try await world.run(seconds: 20)
+        #expect(world.evictions == evictions && world.isClean)
     }
 
-    @Test("keeps the replacement if the cordoned node fails")
-    func failingSource() async throws {
-        let world = try await world(nodes: 2, workloads: 1)
-        let old: CoreV1.Pod = world.workloads[0].pods[0]
-        world.rebalance("Off") { $0.surgeOnCordon = true }
-        world.change(node: old.spec.nodeName) { $0.isUnschedulable = true }
-        try await world.run(seconds: 30) { $0.workloads[0].pods.count == 2 }
-        let new: String = world.workloads[0].pods[1].metadata.name
-        world.set(Taint("node.kubernetes.io/not-ready", "", .noSchedule), true, on: old.spec.nodeName)
-        try await expect("Off", of: world)
-        #expect(world.workloads[0].pods.map(\.metadata.name) == [new])
-    }
-
-    @Test("forgets a surge of an older member, whose extra pod the ReplicaSet deletes")
-    func surgeOfOlderMember() {
-        var message = MartletSchedulingV1.PodMove(move)
-        message.phase = "Surging"
-        message.startTime = .zero
-        message.controllerUID = "web"
-        #expect(RunningMove(message, now: .zero) == nil)
-        var surging: PodMove = move
-        surging.surges = true
-        #expect(RunningMove(move: surging, owner: "web", startedAt: .zero).message.controllerUID.isEmpty)
-    }
-
-    @Test("evicts nothing from a node if a webhook denies one of its evictions, and does not insist")
+    @Test("evicts nothing from a node if a webhook denies one of its evictions")
     func deniedEviction() async throws {
-        let world = try await world(nodes: 2, workloads: 6)
-        let byNode = Dictionary(grouping: world.workloads) { $0.pods[0].spec.nodeName }
-        world.denied = Set(byNode.values.compactMap { $0.last?.name })
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 4)
+        for node in ["n0", "n1"] { world.workloads.last { $0.nodes == [node] }?.refusal = 403 }
         world.rebalance()
-        try await world.run(seconds: 120)
-        #expect(world.removals == 0 && world.denials == 2)
-        #expect(world.status.phase == "Waiting" && world.status.message.contains("cannot be evicted"))
+        try await world.run(seconds: 60)
+        #expect(world.evictions == 0 && world.status.phase == "Waiting" && world.isClean)
     }
 
-    @Test("undoes a surge and its taint when it is switched off while no leader runs")
-    func switchedOff() async throws {
-        let world = try await world(nodes: 2, workloads: 2)
-        world.rebalance()
-        try await world.run(seconds: 60) { $0.status.moves.first?.replacement.isEmpty == false }
-        #expect(world.markedNodes.tainted.count == 1)
-        world.crash()
+    @Test("undoes a surge and its taint when it is switched off", arguments: [false, true])
+    func switchedOff(hasLeader: Bool) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 2)
+        world.rebalance { $0.probation = "1h" }
+        try await world.run(seconds: 10)
+        #expect(!world.isClean)
+        if !hasLeader { world.crash() }
         world.rebalance("Off")
-        try await expect("Off", of: world)
-        #expect(world.workloads.flatMap(\.pods).map(\.metadata.name) == ["w0-1", "w1-1"])
+        #expect(try await world.run(seconds: 30) { $0.isClean && $0.status.moves.isEmpty })
+        #expect(world.evictions == 0 && world.outages == [])
     }
 
     @Test("runs only the reviewed moves")
     func reviewedPlan() async throws {
-        let world = try await world(nodes: 4, workloads: 8)
+        let world: RebalancingWorld = try await .even(nodes: 4, workloads: 4)
         world.rebalance("Plan")
-        try await world.run(seconds: 60) { $0.status.phase == "Planned" }
-        let moves = Array(world.status.moves.prefix(3))
-        world.rebalance { $0.plan = MartletSchedulingV1.ReviewedPlan { $0.moves = moves } }
-        try await expect("Completed", of: world)
-        world.crash()
-        try await world.run(seconds: 30)
-        #expect(world.removals == 3 && world.status.completedMoves == 3)
-        let targets = world.workloads.flatMap(\.pods).compactMap { pod in
-            pod.metadata.annotation(MoveAnnotation.replaces).map { [$0, pod.spec.nodeName] }
+        try await world.run(seconds: 2)
+        let move = try #require(world.status.moves.first)
+        world.rebalance { $0.plan = MartletSchedulingV1.ReviewedPlan { $0.moves = [move] } }
+        #expect(try await world.run(seconds: 100) { $0.status.phase == "Completed" })
+        #expect(world.evictions == 1 && world.status.freedNodes == 1)
+    }
+
+    @Test("begins moves only in a window", arguments: [("* * * * *", 1), ("0 0 30 6 *", 0)])
+    func windows(schedule: String, evictions: Int) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 2)
+        let window = MartletSchedulingV1.RebalanceWindow {
+            $0.schedule = schedule
+            $0.duration = "1h"
         }
-        #expect(Set(targets) == Set(moves.map { [$0.uid, $0.to] }))
+        world.rebalance { $0.windows = [window] }
+        try await world.run(seconds: 60)
+        #expect(world.evictions == evictions)
     }
 
     @Test(
-        "begins moves only in a window",
-        arguments: [("0 1 * * *", 1), ("0 22 * * *", 1), ("0 21 * * *", 0), ("0 2 * * *", 0), ("nightly", 0)])
-    func windows(schedule: String, evictions: Int) async throws {
-        // It is shortly after 01:00.
-        let world = try await world(nodes: 2, workloads: 2)
-        var window = MartletSchedulingV1.RebalanceWindow()
-        window.schedule = schedule
-        window.duration = "4h"
-        world.rebalance { $0.windows = [window] }
-        try await world.run(seconds: 60)
-        #expect(world.removals == evictions)
-        #expect(world.status.message.contains("window") == (evictions == 0))
-    }
-
-    @Test("moves pods off a cordoned node only if the policy says so", arguments: [true, false])
-    func cordon(isWanted: Bool) async throws {
-        let world = try await world(nodes: 2, workloads: 4)
+        "moves pods off a cordoned node only if the policy says so, also beside a drain", arguments: [true, false],
+        [true, false])
+    func cordon(isWanted: Bool, drains: Bool) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 4)
         world.rebalance("Off") { $0.surgeOnCordon = isWanted }
-        world.change(node: "n0") { $0.isUnschedulable = true }
-        try await world.run(seconds: 60) { !$0.isFullyAvailable }
-        #expect(world.isFullyAvailable && world.isClean)
-        #expect(world.nodesInUse == (isWanted ? 1 : 2))
+        if drains { world.drain("n0") } else { world.change(node: "n0") { $0.spec.unschedulable = true } }
+        try await world.run(seconds: 60)
+        #expect(world.nodesInUse == (isWanted || drains ? 1 : 2) && world.isClean && world.outages == [])
     }
 
     @Test("begins no more moves in an hour than the limit allows, whoever leads")
     func hourlyLimit() async throws {
-        let world = try await world(nodes: 6, workloads: 6)
+        let world: RebalancingWorld = try await .even(nodes: 6, workloads: 6)
         world.rebalance { $0.maxEvictionsPerHour = 2 }
-        for expected in [2, 2, 2, 4] {
+        for _ in 0..<3 {
             try await world.run(seconds: 60)
-            #expect(world.removals == expected)
             world.crash()
-            world.skip(seconds: 1200)
         }
+        #expect(world.evictions == 2 && world.status.message.contains("maxEvictionsPerHour leaves 0 moves"))
     }
 
     @Test("makes no plan until the strategy that the policy names is active", arguments: ["spread", "bin-packing"])
     func waitsForTheStrategy(active: String) {
         var policy = MartletSchedulingV1.SchedulingPolicy()
-        policy.spec.rebalance = MartletSchedulingV1.RebalanceSpec { $0.mode = "Apply" }
         policy.spec.strategy = "bin-packing"
+        policy.spec.rebalance = MartletSchedulingV1.RebalanceSpec { $0.mode = "Apply" }
         policy.status.active = MartletSchedulingV1.ActiveStrategy { $0.id = active }
-        var progress = RebalanceProgress()
-        progress.follow(RebalanceRequest(policy), owners: [:], now: .zero)
-        let isDue: Bool = progress.duePlan(changes: 0, now: .zero) != nil
-        #expect(isDue == (active == "bin-packing"))
+        var progress = RebalanceProgress(nil)
+        _ = progress.follow(RebalanceRequest(policy), owners: [:], now: .zero)
+        #expect((progress.duePlan(changes: 0, now: .zero) != nil) == (active == "bin-packing"))
+    }
+}
+
+@Suite("martlet rebalance")
+struct RebalanceTests {
+    @Test("frees the nodes of its plan, and lists those that were empty before", arguments: [true, false])
+    func frees(surges: Bool) async throws {
+        let world: RebalancingWorld = try await .even(nodes: 4, workloads: 4, replicas: 2, surges: surges)
+        try world.addNode("spare")
+        let command: ModelCommand = world.start { $0.cordonsFreedNodes = true }
+        try await world.finish()
+        let expected: Set<String> = Set(command.plan?.plan.freedNodes ?? []).union(["spare"])
+        #expect(command.hasSucceeded && expected.count == 3 && Set(command.result?.freedNodes ?? []) == expected)
+        #expect(world.markedNodes.leaving == expected && world.outages == [])
     }
 
-    private let move = PodMove(pod: PodName("default", "web-1"), uid: "web-1", from: "a", to: "b")
-
-    private var begun: RebalanceProgress {
-        var progress = RebalanceProgress()
-        _ = progress.begin([(move, .possible(owner: "web", surges: false))], now: .zero)
-        return progress
+    @Test("returns a pod whose replacement the scheduler cannot place, and opens its node again")
+    func unschedulable() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 2, workloads: 2)
+        let before: [[String]] = world.workloads.map { $0.pods.map(\.metadata.uid) }
+        let command: ModelCommand = world.start()
+        try await world.run(seconds: 1)
+        world.set(taint: "reserved", true, on: try #require(command.plan?.pods.first?.to))
+        try await world.finish()
+        #expect(!command.hasSucceeded && command.hasSaid("has no node") && command.result?.freedNodes == [])
+        #expect(world.workloads.map { $0.activePods.map(\.metadata.uid) } == before)
     }
 
-    @Test("does not count an eviction that a budget rejects, and tries again")
-    func rejectedByBudget() {
-        var progress: RebalanceProgress = begun
-        let cause = APIError.Cause(reason: "DisruptionBudget", message: "")
-        let outcomes = progress.fail(
-            move, with: .tooManyRequests("", retryAfterSeconds: 0, causes: [cause]), now: .zero)
-        #expect(outcomes.isEmpty && progress.status.evictionsLastHour == 0)
-        #expect(progress.consolidation.planned == [move])
+    @Test("neither lists nor cordons a node that the replacement of an evicted pod needs")
+    func needed() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 3, workloads: 1, replicas: 3, surges: false)
+        let command: ModelCommand = world.start { $0.cordonsFreedNodes = true }
+        try await world.run(seconds: 1)
+        let source: String = try #require(command.plan?.pods.first?.from)
+        for node in ["n0", "n1", "n2"] where node != source { world.set(taint: "reserved", true, on: node) }
+        try await world.finish()
+        #expect(!command.hasSucceeded && command.result?.freedNodes == [])
+        #expect(try await world.run(seconds: 60) { $0.isFullyAvailable })
     }
 
-    @Test(
-        "pauses if a replacement is late or on another node",
-        arguments: [
-            (MoveState.awaitsReplacement, 450, ""), (.awaitsReplacement, 451, "ReplacementNotAvailable"),
-            (.restarted, 1, "ReplacementNotAvailable"),
-            (.complete(replacement: "web-2", node: "c", isSourceFree: true), 1, "WrongNode"),
-        ])
-    func failure(state: MoveState, seconds: Int, reason: String) {
-        var progress: RebalanceProgress = begun
-        _ = progress.observe([move.uid: state], now: .zero + .seconds(seconds))
-        #expect((progress.failures.pause?.reason ?? "") == reason)
-        #expect(progress.consolidation.freedNodes == 0)
+    @Test("is ended by the next run after a kill before or after any write")
+    func killed() async throws {
+        for point in Seeds.points(from: 1) {
+            let world: RebalancingWorld = try await .even(nodes: 3, workloads: 3)
+            world.crashPoint = world.points + point
+            let first: ModelCommand = world.start()
+            try await world.run(seconds: 100) { _ in first.isOver }
+            if first.hasSucceeded { return }
+            try await world.run(seconds: 5)
+            world.start()
+            try await world.finish("point \(point)")
+            #expect(world.outages == [], "point \(point)")
+        }
+    }
+
+    @Test("keeps a move that balances only if it has helped", arguments: [true, false])
+    func balances(helps: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 4, zones: 2)
+        let web = try await world.add(ModelWorkload("web"), on: ["n0", "n2"])
+        let command: ModelCommand = world.start { $0.plan.options?.balance = true }
+        try await world.run(seconds: 1)
+        for node in helps ? [] : ["n1", "n3"] { world.set(taint: "reserved", true, on: node) }
+        try await world.finish()
+        #expect(command.hasSucceeded == helps && command.hasSaid("does not help") != helps)
+        #expect((web.nodes == ["n0", "n2"]) != helps && world.evictions == (helps ? 1 : 0))
+    }
+
+    @Test("moves pods to the cheaper empty node of its plan, and to no other")
+    func prices() async throws {
+        let world = try RebalancingWorld(nodes: 4)
+        let web = try await world.add(ModelWorkload("web"), on: ["n0"])
+        for (node, price) in [("n0", "9"), ("n1", "8"), ("n2", "1"), ("n3", "8")] {
+            world.change(node: node) { $0.metadata.labels["price"] = price }
+        }
+        world.pricing.label = "price"
+        let command: ModelCommand = world.start()
+        try await world.finish()
+        #expect(web.nodes == ["n2"] && command.result?.freedNodes == ["n0", "n1", "n3"])
     }
 }

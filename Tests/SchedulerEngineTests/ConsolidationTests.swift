@@ -11,12 +11,6 @@ import Testing
         #expect(answers == example.expected)
     }
 
-    @Test(arguments: try Case.load("reservations"))
-    func reservesPlaces(_ example: Case) throws {
-        let answers = try Script.play(example.given)
-        #expect(answers == example.expected)
-    }
-
     @Test func canBeExecutedInOrderAndLeavesNothingForASecondRun() {
         var freed = 0
         var repeated = 0

@@ -77,7 +77,7 @@ struct Components: Sendable {
         }
         if settings.runsScheduler {
             services.append(
-                exclusive(as: "kube-scheduler") { await makeScheduler(clock).run() }.guarded(as: "scheduler"))
+                exclusive(as: "kube-scheduler") { await makeScheduler().run() }.guarded(as: "scheduler"))
         }
         return services + simulatedNodes(informers: controllers?.informers).map { $0.guarded(as: "simulated-nodes") }
     }
@@ -145,12 +145,13 @@ struct Components: Sendable {
             clients: clients, time: time, logger: Logger(label: "controllers"), settings: controllerSettings)
     }
 
-    private func makeScheduler(_ clock: ListeningClock) -> Scheduler {
+    private func makeScheduler() -> Scheduler {
         Scheduler(
             client: clients(.component("kube-scheduler")), time: time, configuration: settings.scheduler,
             placesGroups: settings.placesGangs, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
-            members: { [members] in members.libraries() }, revisionAge: { clock.age(of: $0) },
-            companion: policyRebalancing, logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
+            members: { [members] in members.libraries() },
+            companion: policyRebalancing(as: clients(.component("martlet-rebalancer"))),
+            logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
     }
 }
 

@@ -1,7 +1,7 @@
 import SchedulerEngine
 import StrategyHost
 
-// The words for consolidation plans and their reservations:
+// The words for consolidation plans:
 //
 //     node NAME [opted-out], budget NAMESPACE/NAME [needs=2 always-allow]
 //     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once long-running]
@@ -10,49 +10,23 @@ import StrategyHost
 //         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied survive]
 //         [drain=NODE selects=UID:HOST template-label=UID:KEY:VALUE template-volume=UID:NAME]
 //         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
-//         [balance max-usage=80 node-uses=NODE:CPU command]
+//         [balance max-usage=80 node-uses=NODE:CPU placed=NAMESPACE/NAME:NODE:REASON]
 //         [endpoint=SERVICE:NAMESPACE/NAME endpoint=SERVICE:ADDRESS unreadable-endpoints]
-//     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME surge=UID]
-//     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
-//     release all, moves all, nominations
 
 extension Script {
-    mutating func playMove(_ line: [String]) throws {
-        let words = Words(line)
-        var conditions = MoveConditions(options: PlanOptions(), owners: [:], nowSeconds: 0)
-        conditions.options.permissions = [.singleReplicas]
-        for uid in words.list("surge") { conditions.owners[uid] = OwnerDescription(replicas: 1, canSurge: true) }
-        switch line[0] {
-        case "consolidate": try consolidate(words)
-        case "reserve":
-            let leaving = Set(([words.name] + words.list("with")).map { "uid-\($0)" })
-            switch engine.reserve(try words.move(), leaving: leaving, conditions) {
-            case .possible: answers.append("reserved")
-            case .workloadBusy: answers.append("workload busy")
-            case .blocked(let message), .rejected(_, let message): answers.append("blocked: \(message)")
-            case .outdated: answers.append("outdated")
-            }
-        case "resume":
-            let isResumed: Bool = engine.resume(
-                try words.move(), owner: try required(words.all("owner").last),
-                replacement: words.all("replacement").last, startSeconds: 100, now: now)
-            answers.append(isResumed ? "resumed" : "not resumed")
-        case "release": engine.keepReservations(of: [], roomFor: [])
-        default:
-            for (uid, state) in engine.moveStates(conditions, now: now).sorted(by: { $0.key < $1.key }) {
-                answers.append("\(uid.dropFirst("uid-".count)): \(state.text)")
-            }
-        }
-    }
-
-    private mutating func consolidate(_ words: Words) throws {
+    mutating func consolidate(_ words: Words) throws {
         var limits = ConsolidationLimits(
             evictionsMax: try words.amount("evictions").map { Int($0) },
             evictionsPerNodeMax: try words.amount("per-node").map { Int($0) })
         limits.sparedOwners = Set(words.list("spared"))
         limits.options = try words.planOptions()
         limits.drainedNodes = Set(words.list("drain"))
-        limits.reservesTargets = !words.says("command")
+        for parts in words.all("placed").map({ $0.split(separator: ":").map(String.init) }) {
+            let pod: PodDescription = try required(engine.pod(named: podName(parts[0])))
+            var move = PodMove(pod: pod.name, uid: pod.uid, from: try required(pod.nodeName), to: parts[1])
+            move.balances = Imbalance.Reason(rawValue: parts[2])
+            limits.placed = PlacedMove(move, replacement: PodName("", ""), owner: try required(pod.owner))
+        }
         var prices: [String: Double] = [:]
         for parts in words.all("price").map({ $0.split(separator: ":") }) {
             prices[String(parts[0])] = try required(Double(parts[1]))
@@ -61,7 +35,7 @@ extension Script {
         _ = simulation.run()
         let plan: ConsolidationPlan = simulation.consolidate(limits, prices: prices).plan
         for move in plan.moves {
-            answers.append("move \(move.pod) \(move.from) -> \(move.to)\(move.makesRoomFor.map { " for \($0)" } ?? "")")
+            answers.append("move \(move.pod) \(move.from) -> \(move.to)")
         }
         answers += plan.freedNodes.map { "free \($0)" }
         answers += plan.keptNodes.map { "keep \($0.name) \($0.cause.reason.rawValue): \($0.cause.message)" }
@@ -116,18 +90,6 @@ extension Script {
     }
 }
 
-extension MoveState {
-    fileprivate var text: String {
-        switch self {
-        case .awaitsReplacement: "awaits its replacement"
-        case .starting(let replacement): "\(replacement) is starting"
-        case .complete(let replacement, let node, let isSourceFree):
-            "\(replacement) runs on \(node)\(isSourceFree ? ", and the source is free" : "")"
-        default: "\(self)"
-        }
-    }
-}
-
 extension Words {
     func mobility() throws -> PodMobility {
         let anchors: [String: PodMobility.Anchor] = [
@@ -165,11 +127,5 @@ extension Words {
         try all(key).map { $0.split(separator: ":").map(String.init) }.map {
             ($0[0], ResourceAmounts(milliCPU: SaturatingInt(try Self.amount($0[1], 1000))))
         }
-    }
-
-    fileprivate func move() throws -> PodMove {
-        PodMove(
-            pod: podName(name), uid: "uid-\(name)", from: try required(all("from").last),
-            to: try required(all("to").last), makesRoomFor: all("for").last.map { podName($0) })
     }
 }

@@ -24,7 +24,7 @@ import VolumeMatching
 ///     remove pod NAMESPACE/NAME, remove node NAME, remove namespace NAME, failed NAMESPACE/NAME
 ///     written NAMESPACE/NAME: the claims of a placed pod are written; for devices see `DeviceWords.swift`
 ///     wait SECONDS, run, counts, explain NAMESPACE/NAME, placement NAMESPACE/NAME
-///     for plans and reservations see `Script+Moves.swift`
+///     for plans see `Script+Moves.swift`
 ///
 /// A TERM is conditions joined by `&`: `key:In:a,b`, `key:Exists`, `@name:In:n1`. A TOPOLOGY is
 /// `host`, `zone` or another label of nodes. NAMESPACES are names joined by `,`, or `?` and a TERM
@@ -97,7 +97,7 @@ public struct Script: ~Copyable {
             answers.append(
                 "active \(counts.active), backing off \(counts.backingOff), "
                     + "unschedulable \(counts.unschedulable), gated \(counts.gated)")
-        case "consolidate", "reserve", "resume", "release", "moves": try playMove(words)
+        case "consolidate": try consolidate(Words(words))
         case "explain": explain(podName(words[1]))
         case "placement":
             for node in try required(engine.explain(podName(words[1]))).nodes {

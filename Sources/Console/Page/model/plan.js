@@ -1,7 +1,7 @@
 // Consolidation plans: what to ask the scheduler, and what its result means.
 import { count } from "../lib/format.js";
 
-/** @typedef {{namespace: string, name: string, from: string, to: string, makesRoomFor?: string, phase?: string,
+/** @typedef {{namespace: string, name: string, from: string, to: string, phase?: string,
  *   surge?: boolean, balances?: string}} Move */
 /** @typedef {{survives: boolean, survivesBefore: boolean, message?: string}} LossCheck */
 /** @typedef {{risks?: {reason: string, workload: string, message: string}[], nodeLoss?: LossCheck,
@@ -62,9 +62,7 @@ export function haveSameMoves(a, b) {
  * @param {Set<Move>} leftOut */
 export function without(plan, leftOut) {
   const kept = new Set([...leftOut].map(({ from }) => from));
-  const stillPending = new Set([...leftOut].flatMap(({ makesRoomFor }) => makesRoomFor ?? []));
-  const moves = (plan.moves ?? []).filter((move) => !leftOut.has(move))
-    .map((move) => (stillPending.has(move.makesRoomFor ?? "") ? { ...move, makesRoomFor: undefined } : move));
+  const moves = (plan.moves ?? []).filter((move) => !leftOut.has(move));
   return {
     ...plan,
     moves,
@@ -87,9 +85,9 @@ export function stepsOf({ moves = [] }) {
 }
 
 /** @param {Move} move */
-function goalOf({ makesRoomFor, balances, from }) {
+function goalOf({ balances, from }) {
   if (balances) return balances === "Usage" ? `Relieve ${from}` : "Spread replicas evenly";
-  return makesRoomFor ? `Make room for ${makesRoomFor}` : `Free ${from}`;
+  return `Free ${from}`;
 }
 
 /** What a plan achieves, in a few sentences.
@@ -103,12 +101,8 @@ export function effectOf({ moves = [], freedNodes = [], openedNodes = [], keptNo
     imbalances.length > imbalancesMax && `And ${imbalances.length - imbalancesMax} more.`,
   ].filter(Boolean).join(" ");
   const { before, minNodes } = summary;
-  const [free, make] = moves.length === 1 ? ["frees", "makes"] : ["free", "make"];
-  const helped = new Set(moves.flatMap(({ makesRoomFor }) => makesRoomFor ?? [])).size;
-  const goals = [
-    helped > 0 && `${make} room for ${count(helped, "pending pod")}`,
-    freedNodes.length > 0 && `${free} ${freedNodes.length} of ${count(before.nodesInUse, "node")}`,
-  ].filter(Boolean).join(" and ") || `${free} no node`;
+  const freed = freedNodes.length ? `${freedNodes.length} of ${count(before.nodesInUse, "node")}` : "no node";
+  const goals = `${moves.length === 1 ? "frees" : "free"} ${freed}`;
   const isLimited = keptNodes.some(({ reason }) => reason === "EvictionLimit");
   return [
     moves.length ? `${count(moves.length, "move")} ${goals}.` : "The plan moves no pod.",

@@ -1,6 +1,9 @@
+import APIClient
 import ArgumentParser
 import CommandSupport
 import ControlPlane
+import KubeClient
+import Kubernetes
 import Logging
 import Moves
 import Posix
@@ -51,10 +54,14 @@ struct SchedulerProgram: AsyncParsableCommand {
                 throw SettingError(
                     "--strategy", "names no library in \(plugins): install it there, or set --plugin-dir")
             }
+            var config: Kubeconfig = component.kubeconfig
+            config.impersonate(Identity.component("martlet-rebalancer").user, groups: [])
+            let mover = HTTPAPIClient(
+                try ClusterConnection(config, userAgent: component.userAgent, loops: component.loops))
             try await component.run(metrics: { metrics.families }) {
                 await Scheduler(
                     client: component.client, time: component.time, configuration: configuration, placesGroups: false,
-                    pluginDirectory: plugins, worker: .martlet(), companion: policyRebalancing,
+                    pluginDirectory: plugins, worker: .martlet(), companion: policyRebalancing(as: mover),
                     logger: Logger(label: "scheduler"), metrics: metrics
                 ).run()
             }

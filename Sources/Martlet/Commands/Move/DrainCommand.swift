@@ -10,7 +10,7 @@ import Wire
 struct DrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain",
-        abstract: "Drain nodes of any Kubernetes cluster. A Deployment's new pod starts first (preview).",
+        abstract: "Drain nodes of any Kubernetes cluster. A Deployment's new pod starts first.",
         discussion: """
             Cordons the nodes, and starts the replacement of each Deployment's pod before that pod leaves. Then evicts \
             the other pods within their disruption budgets. Needs only a kubeconfig, and takes the flags of \
@@ -18,6 +18,9 @@ struct DrainCommand: AsyncParsableCommand {
 
                 martlet drain node-1 --ignore-daemonsets --dry-run
                 martlet drain node-1 node-2 --ignore-daemonsets --delete-emptydir-data
+
+            A pod waits while its eviction would cause downtime that the plan has not listed, and the drain says \
+            why. With --allow-downtime, the command works as kubectl drain does.
 
             Ctrl-C undoes the open moves. The exit status is 1 if a pod stays.
             """)
@@ -29,10 +32,10 @@ struct DrainCommand: AsyncParsableCommand {
     @Flag(help: "Leave the pods of DaemonSets alone.") var ignoreDaemonsets = false
     @Flag(help: "Also remove pods with an emptyDir, whose data is lost.") var deleteEmptydirData = false
     @Flag(help: "Also evict pods that have no controller.") var force = false
-    @Flag(
-        help:
-            "Delete pods without starting their replacements first, and ignore disruption budgets. The plan lists the downtime."
-    ) var disableEviction = false
+    @Flag(help: "Evict all pods at once, as kubectl drain does. Disruption budgets still apply.")
+    var allowDowntime = false
+    @Flag(help: "Delete pods instead, which ignores disruption budgets. Implies --allow-downtime.")
+    var disableEviction = false
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp("Time that each pod has to end. If negative, the pod's own.", valueName: "seconds"))
@@ -62,6 +65,7 @@ struct DrainCommand: AsyncParsableCommand {
         drain.evictsBarePods = force
         drain.ignoresDaemonSets = ignoreDaemonsets
         drain.deletesEmptyDirData = deleteEmptydirData
+        drain.allowsDowntime = allowDowntime || disableEviction
         drain.disablesEviction = disableEviction
         drain.gracePeriodSeconds = gracePeriod < 0 ? nil : Int(gracePeriod)
         drain.overdueMax = skipWaitForDeleteTimeout > 0 ? .seconds(skipWaitForDeleteTimeout) : nil

@@ -17,33 +17,27 @@ import Wire
 struct MoveFlags: ParsableArguments {
     private static let booleans: Set<String> = [
         "--dry-run", "--force", "--ignore-daemonsets", "--delete-emptydir-data", "--disable-eviction", "--balance",
-        "--cordon",
+        "--cordon", "--allow-downtime",
     ]
 
     /// Those that the short help shows too.
     struct Basic: ParsableArguments {
         @Option(
             help: ArgumentHelp(
-                "Time to finish by. A drain shortens its waits to meet it. Moves that are still open are undone. 0 means no limit.",
+                "Time to finish by. A drain shortens its probations to a tenth of it. Moves that are still open are undone. 0 means no limit.",
                 valueName: "duration"))
         var timeout: String = "0s"
         @Flag(help: "Show the plan, and change nothing.") var dryRun: Bool = false
         @Flag(name: .shortAndLong, help: "Do not ask for confirmation.") var yes: Bool = false
     }
 
-    @OptionGroup var cluster: KubeconfigOptions
+    @OptionGroup var cluster: KubectlOptions
     @Option(
         help: ArgumentHelp(
             "How long a replacement must stay ready without a restart before its workload loses another pod.",
             valueName: "duration"))
     var probation = "30s"
     @Flag(help: "Print the result as JSON. The plan and the progress go to standard error.") var json = false
-    @Option(name: .customLong("as"), help: ArgumentHelp("User to impersonate.", valueName: "user")) var asUser: String?
-    @Option(help: ArgumentHelp("Group to impersonate. May be repeated.", valueName: "group")) var asGroup: [String] = []
-    @Option(
-        help: ArgumentHelp(
-            "Time limit for the response to one request. 0 means the client's own.", valueName: "duration"))
-    var requestTimeout: String = "0"
 
     /// Accepts kubectl's spellings of the flags without a value, such as `--force=true` and `--dry-run=server`.
     static func translated(_ words: [String]) -> [String] {
@@ -57,18 +51,6 @@ struct MoveFlags: ParsableArguments {
         }
     }
 
-    func validate() throws {
-        if asUser == nil, !asGroup.isEmpty { throw ValidationError("--as-group needs a user in --as") }
-        _ = try requestLimit()
-    }
-
-    /// As in kubectl, a number without a unit means seconds.
-    private func requestLimit() throws -> Duration? {
-        let text: String = UInt32(requestTimeout) == nil ? requestTimeout : "\(requestTimeout)s"
-        let limit: Duration = try Duration(validating: "--request-timeout", text)
-        return limit == .zero ? nil : limit
-    }
-
     func settings(_ basic: Basic) throws -> MoveSettings {
         var settings = MoveSettings()
         settings.probation = try Duration(validating: "--probation", probation)
@@ -80,9 +62,7 @@ struct MoveFlags: ParsableArguments {
 
     /// - Parameter listsAll: Whether long lists are shown completely.
     func run(_ settings: MoveSettings, isConfirmed: Bool, listsAll: Bool) async throws {
-        var config: Kubeconfig = try await cluster.load()
-        if let asUser { config.impersonate(asUser, groups: asGroup) }
-        config.requestTimeout = try requestLimit()
+        let config: Kubeconfig = try await cluster.load()
         let client: HTTPAPIClient = try HTTPAPIClient(ofCommandWith: config)
         let text = MoveText(
             goal: settings.drain != nil ? .drain : settings.plan.options?.balance == true ? .balance : .pack,

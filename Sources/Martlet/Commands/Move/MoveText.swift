@@ -32,45 +32,40 @@ struct MoveText: Sendable {
             table(["POD", "FROM", "TO", "BY", "REASON"], pods),
             table(["NODE", "STAYS BECAUSE"], kept),
             table(["WORKLOAD", "RISK"], risks),
-            timeoutLimits(report), downtime(report),
+            probation(report), downtime(report),
         ]
         return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
     }
 
-    private func downtime(_ report: MoveReport) -> [String] {
-        func list(_ title: String, _ items: [String]) -> [String] {
-            items.isEmpty ? [] : [title] + items.map { "  \($0)" }
-        }
-        let isSafe: Bool = report.downtime.isEmpty && report.unchecked.isEmpty
-        return (isSafe ? ["No workload has downtime."] : list("These workloads have downtime:", report.downtime))
-            + list("This is not checked:", report.unchecked + report.conditions)
+    private func list(_ title: String, _ items: [String]) -> [String] {
+        items.isEmpty ? [] : [title] + items.map { "  \($0)" }
     }
 
-    private func timeoutLimits(_ report: MoveReport) -> [String] {
-        guard let (probation, evictsAfter) = report.timeoutLimits else { return [] }
-        return [
-            "To finish within --timeout, a probation may last \(probation.components.seconds)s or less. "
-                + "After \(evictsAfter.components.seconds)s, pods may be evicted",
-            "before their replacements are ready, if that causes no further downtime.",
-        ]
+    private func downtime(_ report: MoveReport) -> [String] {
+        list("These have no other ready pod, and no replacement can start first:", report.downtime)
+            + list("This is not checked:", report.unchecked)
+    }
+
+    private func probation(_ report: MoveReport) -> [String] {
+        guard let seconds = report.shortenedProbation?.components.seconds else { return [] }
+        return ["To finish within --timeout, a probation may be as short as \(seconds)s."]
     }
 
     private func summary(_ report: MoveReport) -> [String] {
         func count(_ method: MoveReport.RemovalMethod) -> Int { report.pods.count { $0.method == method } }
         let ways = "\(count(.surge)) by surge, \(count(.eviction)) by eviction"
         let moved: String = (count(.surge) + count(.eviction)).counting("pod")
-        if isDrain {
-            let victims: String = report.victims.pods.map(\.description).joined(separator: ", ")
-            return ["The drain removes \(moved) (\(ways)), and leaves \(count(.stay))."]
-                + (victims.isEmpty ? [] : ["For lack of room, replacements are expected to preempt \(victims)."])
-        }
+        if isDrain { return ["The drain removes \(moved) (\(ways)), and leaves \(count(.stay))."] }
+        let empty: [String] =
+            report.emptyNodes.isEmpty
+            ? [] : ["These nodes are empty already: \(report.emptyNodes.joined(separator: " "))"]
         let found: [MartletSchedulingV1.Imbalance] = report.plan.imbalances
         guard !report.pods.isEmpty else {
             return [
                 goal == .pack
-                    ? "No node can be freed."
+                    ? "No node \(empty.isEmpty ? "" : "in use ")can be freed."
                     : found.isEmpty ? "No imbalance was found in the plan's scope." : "No imbalance can be repaired."
-            ]
+            ] + empty
         }
         let nodes = "\(report.plan.freedNodes.count) of \(report.plan.summary.before.nodesInUse.counting("node"))"
         let repaired = "\(found.count(where: \.obstacle.isEmpty)) of \(found.count.counting("imbalance"))"
@@ -80,33 +75,37 @@ struct MoveText: Sendable {
         if let loss = report.plan.nodeLoss, !loss.survives, goal == .pack || loss.survivesBefore {
             lines.append("Afterwards, \(loss.message).")
         }
-        if count(.eviction) > 0 {
-            lines.append("After an eviction, the cluster's scheduler may choose another node than the plan.")
-        }
-        return lines
+        return lines + empty + ["The cluster's scheduler places the replacements, so TO is a forecast."]
     }
 
     func result(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> [String] {
         if report.lacksConsent { return ["Nothing was changed. Add the flags that are named above."] }
-        if outcome == .planned, let failure = report.failure { return ["No pod is moved, because \(failure)."] }
         switch outcome {
         case .planned: return ["This is a dry run. Nothing was changed."]
         case .declined: return ["The plan was not confirmed. To run it without a question, add --yes."]
-        case .executed where report.pods.isEmpty && !isDrain: return []
         case .executed: break
         }
+        let freed: [String] =
+            report.freedNodes.isEmpty
+            ? []
+            : ["These nodes are empty\(cordons ? " and cordoned" : ""): \(report.freedNodes.joined(separator: " "))"]
+        if report.pods.isEmpty, !isDrain, report.occupiedNodes.isEmpty { return cordons ? freed : [] }
         let remaining: [MoveReport.Pod] = report.remaining(after: outcome)
         let left = "\(report.pods.count - remaining.count) of \(report.pods.count.counting("pod")) removed"
-        let head: String =
-            goal != .pack ? "\(left)." : "\(left), which frees \(report.freedNodes.count.counting("node"))."
-        let freed =
-            "These nodes are empty\(cordons ? " and cordoned" : ""): \(report.freedNodes.joined(separator: " "))"
+        let count: Int = report.freedNodes.count { !report.emptyNodes.contains($0) }
         let occupied = report.occupiedNodes.filter { node in !remaining.contains { $0.from == node.name } }
-        return ["", head] + (report.freedNodes.isEmpty ? [] : [freed])
-            + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
-            + table(["NODE", "IS NOT FREE BECAUSE"], occupied.map { [$0.name, $0.reason] })
-            + (report.hasProtectedPods
-                ? ["To accept downtime and ignore disruption budgets, add --disable-eviction."] : [])
+        var lines: [String] = ["", goal == .pack ? "\(left), which frees \(count.counting("node"))." : "\(left)."]
+        lines +=
+            report.downtime.isEmpty
+            ? ["No downtime was observed."] : list("Downtime was observed for:", report.downtime)
+        lines += freed
+        lines += table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
+        lines += table(["NODE", "IS NOT FREE BECAUSE"], occupied.map { [$0.name, $0.reason] })
+        if isDrain, report.hasProtectedPods { lines.append("To accept downtime, add --allow-downtime.") }
+        if isDrain, report.hasPodsKeptByBudgets {
+            lines.append("To ignore disruption budgets, add --disable-eviction.")
+        }
+        return lines
     }
 
     func json(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> String {
@@ -126,8 +125,8 @@ struct MoveText: Sendable {
         fields.add("executed", outcome == .executed)
         fields.add("pods", json: JSONFields.list(pods))
         fields.add("downtime", json: JSONFields.list(report.downtime.map(JSONFields.quoted)))
-        fields.add("notChecked", json: JSONFields.list((report.unchecked + report.conditions).map(JSONFields.quoted)))
-        fields.add("preempted", json: JSONFields.list(report.victims.pods.map { JSONFields.quoted("\($0)") }))
+        fields.add("notChecked", json: JSONFields.list(report.unchecked.map(JSONFields.quoted)))
+        fields.add("preempted", json: JSONFields.list([]))
         fields.add("freedNodes", json: JSONFields.list(report.freedNodes.map(JSONFields.quoted)))
         if let failure = report.failure { fields.add("failure", failure) }
         fields.add("plan", json: report.plan.tree.jsonText)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import KubeClient
 import Kubernetes
 import Moves
 import Posix
@@ -9,7 +10,7 @@ import StrategyHost
 struct RebalanceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rebalance",
-        abstract: "Free nodes of any Kubernetes cluster, or balance it. A Deployment's new pod starts first (preview).",
+        abstract: "Free nodes of any Kubernetes cluster, or balance it. A Deployment's new pod starts first.",
         discussion: """
             Executes the plan that martlet scheduler advise shows, waits until the moved pods have terminated, and \
             lists the nodes that are empty. By default, the nodes that stay in use keep room for the pods of any one \
@@ -19,7 +20,8 @@ struct RebalanceCommand: AsyncParsableCommand {
                 martlet rebalance --cordon --node-selector pool=general
 
             With --balance, it frees no node. It makes the fewest moves that restore the pods' spread constraints, \
-            spread replicas evenly over zones, and relieve overloaded nodes:
+            spread replicas evenly over zones, and relieve overloaded nodes. It undoes a move if the scheduler \
+            chooses a node that does not help, so it leaves most pods alone that cannot surge:
 
                 martlet rebalance --balance --max-usage-percent 75
 
@@ -27,12 +29,12 @@ struct RebalanceCommand: AsyncParsableCommand {
             """)
 
     @Flag(help: "Even out skewed workloads and overloaded nodes, instead of freeing nodes.") var balance = false
-    @Flag(help: "Leave the freed nodes cordoned, so that they can be turned off.") var cordon: Bool = false
+    @Flag(help: "Leave the empty nodes cordoned, so that they can be turned off.") var cordon: Bool = false
     @OptionGroup var scope: PlanFlags.Basic
     @OptionGroup var basic: MoveFlags.Basic
     @Option(
         help: ArgumentHelp(
-            "Strategy that chooses the targets. (default: that of the SchedulingPolicy; for the default one, "
+            "Strategy of the plan's forecast. The cluster's scheduler places the pods. (default: that of the SchedulingPolicy; for the default one, "
                 + "bin-packing, or spread by usage with --balance)",
             valueName: "id", visibility: .advanced))
     var strategy: String?
@@ -57,6 +59,7 @@ struct RebalanceCommand: AsyncParsableCommand {
     func validate() throws {
         _ = try flags.settings(basic)
         _ = try plan.spec(scope)
+        try flags.cluster.rejectNamespace()
         if cordon, balance { throw ValidationError("--balance frees no node, so it excludes --cordon") }
         if strategy == "" { throw ValidationError("--strategy needs the name of a strategy") }
     }

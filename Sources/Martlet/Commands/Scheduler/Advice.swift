@@ -23,7 +23,7 @@ struct Advice {
         /// The flags that it needs besides the options of `advise`, each with a space before it.
         var flags: String
         var plan: Simulation
-        /// Why it would move no pod. The plan then ignores the cluster's strategy.
+        /// What is not known, if the plan ignores the cluster's strategy.
         var doubt: String?
         /// Its plan if all obstacles were removed; nil without obstacles.
         var remedied: Simulation?
@@ -39,8 +39,6 @@ struct Advice {
         var smallestChange: String
         /// The first pod's node after the best plan; empty if it has none.
         var node: String
-        /// The moves that make room for them.
-        var evictions: Int
     }
 
     /// Largest number of groups of pending pods that are explained node by node.
@@ -109,23 +107,20 @@ struct Advice {
     }
 
     private func pendingPods(_ pods: [PodName: CoreV1.Pod], _ cluster: StoredCluster) -> [PendingPods] {
-        let evictions: [String: Int] = Dictionary(best.plan.moves.map { ($0.makesRoomFor, 1) }, uniquingKeysWith: +)
         var groups: [PendingPods] = []
         var indices: [[String]: Int] = [:]
         for outcome in best.plan.pods where outcome.from.isEmpty {
             let name = PodName(outcome.namespace, outcome.name)
             guard let pod = pods[name], !pod.metadata.isBeingDeleted else { continue }
             let owner: String = pod.metadata.controllerReference?.uid ?? "\(name)"
-            let key: [String] = [owner, outcome.message, "\(evictions["\(name)"] != nil)"]
+            let key: [String] = [owner, outcome.message]
             if let index = indices[key] {
                 groups[index].names.append(name)
-                groups[index].evictions += evictions["\(name)"] ?? 0
                 continue
             }
             indices[key] = groups.count
             var group = PendingPods(
-                names: [name], reason: outcome.message, smallestChange: "", node: outcome.node,
-                evictions: evictions["\(name)"] ?? 0)
+                names: [name], reason: outcome.message, smallestChange: "", node: outcome.node)
             if groups.count < Self.explainedMax,
                 let status = cluster.explain(namespace: name.namespace, name: name.name)
             {
@@ -241,7 +236,7 @@ struct Advice {
         fields.add("now", json: now.tree.jsonText)
         fields.add("bestStrategy", best.strategy)
         fields.add("strategies", json: JSONFields.list(forecasts.map(\.json)))
-        if rebalancing.doubt == nil { fields.add("rebalance", json: rebalancing.plan.tree.jsonText) }
+        fields.add("rebalance", json: rebalancing.plan.tree.jsonText)
         fields.add("emptyNodes", json: JSONFields.list(emptyNodes.map(JSONFields.quoted)))
         fields.add("pendingPods", json: JSONFields.list(pending.map(\.json)))
         fields.add("notes", json: JSONFields.list((gaps + notes).map(JSONFields.quoted)))
@@ -286,7 +281,8 @@ extension Advice.PendingPods {
         fields.add("reason", reason)
         fields.add("smallestChange", smallestChange)
         fields.add("node", node)
-        fields.add("evictions", evictions)
+        // No move makes room for a pending pod.
+        fields.add("evictions", 0)
         return fields.object
     }
 }

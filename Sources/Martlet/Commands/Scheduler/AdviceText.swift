@@ -48,12 +48,6 @@ struct AdviceText {
             let fall: String = advice.isCostComplete ? "\(price(old - new)) (\(share))" : "at least \(price(old - new))"
             lines.append("The cost of the nodes in use would fall by \(fall).")
         }
-        let helped: [String] = plan.moves.map(\.makesRoomFor).filter { !$0.isEmpty }
-        if !helped.isEmpty {
-            lines.append(
-                "\(helped.count.counting("move")) would make room for \(Set(helped).count.counting("pending pod"))."
-            )
-        }
         if !plan.openedNodes.isEmpty {
             lines.append("The plan starts to use \(plan.openedNodes.count.counting("empty node")).")
         }
@@ -71,16 +65,13 @@ struct AdviceText {
 
     private var freeing: [String] {
         let command = "martlet rebalance\(advice.rebalancing.flags)"
-        guard let doubt = advice.rebalancing.doubt else { return ["\(command) would free \(gain(of: plan))."] }
-        return [
-            "\(command) would move no pod, because \(doubt).",
-            "Without that strategy, it would free \(gain(of: plan)).",
-        ]
+        let doubts: [String] = advice.rebalancing.doubt.map { ["It is not known \($0)."] } ?? []
+        return ["\(command) would free \(gain(of: plan))."] + doubts
     }
 
     private func gain(of plan: Advice.Simulation) -> String {
         guard !plan.freedNodes.isEmpty else { return "no node" }
-        let moves = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("move")
+        let moves = plan.moves.count.counting("move")
         return "\(plan.freedNodes.count) of \(advice.now.nodesInUse.counting("node")) in use, with \(moves)"
     }
 
@@ -232,10 +223,9 @@ struct AdviceText {
         let rows: [[String]] = plan.moves.map {
             [
                 "\($0.namespace)/\($0.name)", $0.from, $0.to, $0.surge ? "surge" : "eviction",
-                $0.makesRoomFor.isEmpty ? "" : "makes room for \($0.makesRoomFor)",
             ]
         }
-        return list("Moves, in order", ["POD", "FROM", "TO", "BY", ""], rows)
+        return list("Moves, in order", ["POD", "FROM", "TO", "BY"], rows)
     }
 
     static let imbalanceHead: [String] = ["WORKLOAD OR NODE", "IMBALANCE", "REMAINS BECAUSE"]
@@ -254,9 +244,7 @@ struct AdviceText {
             lines.append(
                 "  \(group.names[0])\(group.names.count > 1 ? " and \(group.names.count - 1) more like it" : "")")
             if !group.reason.isEmpty { lines.append("    \(group.reason)") }
-            if group.evictions > 0 {
-                lines.append("    The plan makes room on \(group.node) with \(group.evictions.counting("move")).")
-            } else if !group.node.isEmpty {
+            if !group.node.isEmpty {
                 lines.append("    It can be scheduled on \(group.node).")
             } else if !group.smallestChange.isEmpty {
                 lines.append("    It would fit with this change: \(group.smallestChange).")

@@ -135,8 +135,6 @@ extension SchedulerCommand {
                 _ strategy: PlanStrategy, isSurviving: Bool, assumingRemedies: Bool = false
             ) throws -> Task<Advice.Simulation, any Error> {
                 simulate(strategy, try self.plan.spec(scope, survivingByDefault: isSurviving), simulator) {
-                    $0.reservesTargets = false
-                    $0.sharesStrategy = strategy == cluster.planStrategy
                     $0.options.assumesRemedies = assumingRemedies
                 }
             }
@@ -145,7 +143,7 @@ extension SchedulerCommand {
             let usual = strategy.isEmpty ? cluster.planStrategy ?? .packing : other
             let flags = strategy.isEmpty ? "" : naming
             var variants: [(flags: String, strategy: PlanStrategy, isSurviving: Bool)] = []
-            if other != usual, cluster.doubt(aboutPlanWith: other) == nil { variants.append((naming, other, true)) }
+            if other != usual { variants.append((naming, other, true)) }
             if self.plan.surviveNodeLoss == nil {
                 variants =
                     ([(flags, usual, true)] + variants).map { ($0.0 + " --no-survive-node-loss", $0.1, false) }
@@ -154,7 +152,7 @@ extension SchedulerCommand {
             let running = try variants.map { ($0.flags, try plan($0.strategy, isSurviving: $0.isSurviving)) }
             var forecast = Advice.RebalanceForecast(
                 flags: flags, plan: try await plan(usual, isSurviving: true).value,
-                doubt: cluster.doubt(aboutPlanWith: usual))
+                doubt: cluster.doubt)
             for (flags, task) in running { forecast.alternatives.append((flags, try await task.value)) }
             if !forecast.plan.obstacles.isEmpty {
                 forecast.remedied = try await plan(usual, isSurviving: true, assumingRemedies: true).value

@@ -4,9 +4,6 @@ import SchedulerEngine
 package import StrategyHost
 import Wire
 
-/// Returns for how long a revision has existed at least.
-package typealias RevisionAge = @Sendable (ResourceVersion) -> Duration
-
 /// The scheduler. Uses the API like any other client.
 ///
 /// A strategy that does not return blocks the engine and its thread forever. Scheduling then continues in a new
@@ -18,7 +15,6 @@ public final class Scheduler: Sendable {
     private let placesGroups: Bool
     private let plugins: PluginLoader
     private let members: MemberLibraries.Lister?
-    private let revisionAge: RevisionAge
     private let companion: SchedulerCompanion?
     private let logger: Logger
     private let metrics: SchedulerMetrics
@@ -29,12 +25,11 @@ public final class Scheduler: Sendable {
     ///   - pluginDirectory: Directory of the strategies' libraries.
     ///   - worker: Runs strategies that did not come with Martlet; nil to run them in this process.
     ///   - members: For the policy's status; nil outside of a control plane.
-    ///   - revisionAge: Lets probations continue that have begun under another leader.
     ///   - companion: Moves pods as the policy asks.
     package init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration = SchedulerConfiguration(),
         placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil,
-        members: MemberLibraries.Lister? = nil, revisionAge: @escaping RevisionAge = { _ in .zero },
+        members: MemberLibraries.Lister? = nil,
         companion: SchedulerCompanion? = nil, logger: Logger, metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
@@ -45,7 +40,6 @@ public final class Scheduler: Sendable {
                 metadata: ["settings": "\(configuration.unusedSettings.joined(separator: ", "))"])
         }
         self.members = members
-        self.revisionAge = revisionAge
         self.companion = companion
         plugins = .martlet(directory: pluginDirectory, worker: worker)
         HostServices.shared.setLog { level, line, strategy in
@@ -59,7 +53,7 @@ public final class Scheduler: Sendable {
         repeat {
             let session = SchedulingSession(
                 client: client, time: time, configuration: configuration, placesGroups: placesGroups, plugins: plugins,
-                hung: hung, members: members, revisionAge: revisionAge, companion: companion,
+                hung: hung, members: members, companion: companion,
                 logger: logger,
                 metrics: metrics)
             hung = await session.run()

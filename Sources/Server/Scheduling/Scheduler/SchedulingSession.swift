@@ -35,7 +35,7 @@ final class SchedulingSession: Sendable {
     init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
         plugins: PluginLoader, hung: EngineDriver.HungStrategy?,
-        members: MemberLibraries.Lister?, revisionAge: @escaping RevisionAge, companion: SchedulerCompanion?,
+        members: MemberLibraries.Lister?, companion: SchedulerCompanion?,
         logger: Logger, metrics: SchedulerMetrics
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
@@ -54,7 +54,7 @@ final class SchedulingSession: Sendable {
         self.companion = companion
         link = SchedulerLink(
             engine: rebalancing, strategies: SimulatedStrategies(plugins: plugins, time: time),
-            rules: configuration.rules, writer: writer, metrics: metrics.rebalancing, revisionAge: revisionAge)
+            writer: writer, metrics: metrics.rebalancing)
         let calls = StrategyCalls()
         self.calls = calls
         thread = WatchedThread {

@@ -42,7 +42,6 @@ extension SchedulerEngine {
                 return Activity.run(kind: "Pod", namespace: pod.namespace, name: pod.name) {
                     guard entry.description.group == nil else { return .group(scheduleGroup(of: entry, now: now)) }
                     entry.beginAttempt(now: now)
-                    if !reservations.isEmpty, let step = placeAsReserved(entry, now: now) { return step }
                     if entry.description.needsExtenders, let step = consult(about: entry) { return step }
                     return schedulePod(entry, now: now)
                 }

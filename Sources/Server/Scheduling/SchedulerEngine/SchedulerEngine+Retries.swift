@@ -9,9 +9,6 @@ extension SchedulerEngine {
             adoptStrategy()
             for podClass in queue.waitingClasses { queue.retry(podClass, now: now, because: .forceActivate) }
         }
-        while let name = reservations.changedRooms.popLast() {
-            if let pod = pods[name] { queue.retry(pod, now: now) }
-        }
         let areNodesChanged: Bool = table.descriptionChanges.position != nodesPosition
         nodesPosition = table.descriptionChanges.position
         let nodes: [Int] = table.improved.isEmpty ? [] : table.drainImproved()
@@ -40,9 +37,7 @@ extension SchedulerEngine {
             let event: QueueArrival.Event = areNodesChanged ? .nodeUpdate : .assignedPodAdd
             let feasibleCount: Int = evaluate(podClass).feasibleCount
             // Room that is made for one of them is reserved against the others.
-            if (!nominations.isEmpty || !reservations.rooms.isEmpty)
-                && podClass.waiting.contains(where: { hasRoomKept($0) })
-            {
+            if !nominations.isEmpty, podClass.waiting.contains(where: { hasRoomKept($0) }) {
                 queue.retry(podClass, now: now, because: event)
             } else if feasibleCount > 0 {
                 retryOldest(feasibleCount, of: podClass, now: now, because: event)
@@ -82,9 +77,7 @@ extension SchedulerEngine {
 
     private static var singleRetriesMax: Int { 16 }
 
-    func hasRoomKept(_ pod: PodEntry) -> Bool {
-        pod.nominatedNode != nil || !reservations.rooms.isEmpty && reservations.rooms[pod.description.name] != nil
-    }
+    func hasRoomKept(_ pod: PodEntry) -> Bool { pod.nominatedNode != nil }
 
     /// Retries the pods that have nothing left to wait for on the nodes to which they are nominated.
     private mutating func retryNominated(to nodes: [String], now: Duration) {

@@ -69,7 +69,6 @@ public struct SchedulerEngine: ~Copyable {
     var relevantLabels = RelevantLabels()
     var kubernetesScores = KubernetesScores()
     var nominations = Nominations()
-    var reservations = Reservations()
     var preemptionDryRuns = PreemptionDryRuns()
     /// By namespace and name.
     var budgets: [PodName: DisruptionBudget] = [:]
@@ -229,7 +228,6 @@ extension SchedulerEngine {
         joinGroup(entry, now: now)
         if pod.nodeName == nil { nominate(entry, to: pod.nominatedNode) }
         attach(entry, now: now)
-        if pod.replaces != nil { adoptSurgedReplacements(now: now) }
     }
 
     mutating func update(_ entry: PodEntry, to pod: PodDescription, now: Duration) {
@@ -242,9 +240,7 @@ extension SchedulerEngine {
         pod.nodeName = pod.nodeName ?? entry.description.nodeName
         if pod.nodeName != nil { queue.backlog.remove(entry) }
         // The latest nomination may not be written yet, so only a change in the API counts.
-        if pod.nominatedNode != entry.description.nominatedNode, entry.nodeName == nil,
-            !reservations.hasPlaceholder(for: entry)
-        {
+        if pod.nominatedNode != entry.description.nominatedNode, entry.nodeName == nil {
             nominate(entry, to: pod.nominatedNode)
         }
         let isSameNode = (pod.nodeName ?? entry.assumedNode) == entry.nodeName

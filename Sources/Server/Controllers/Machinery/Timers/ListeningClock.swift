@@ -30,12 +30,6 @@ public final class ListeningClock: Sendable {
         state.withLock { state in revision.flatMap { state.time(of: $0) } ?? state.advance(to: time.uptime) }
     }
 
-    /// Returns for how long a revision has existed at least.
-    public func age(of revision: ResourceVersion) -> Duration {
-        let written: Duration = time(of: revision)
-        return now - written
-    }
-
     /// Advances the clock until the task is cancelled.
     func run() async {
         while !Task.isCancelled {

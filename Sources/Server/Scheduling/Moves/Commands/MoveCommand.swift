@@ -18,13 +18,15 @@ package protocol MoveConsole: Sendable {
 /// Runs `martlet drain` or `martlet rebalance` on any Kubernetes cluster.
 package struct MoveCommand {
     package enum Outcome: Sendable {
-        /// After a dry run, or if flags or the strategy are missing.
+        /// After a dry run, or if flags are missing.
         case planned
         case declined
         case executed
     }
 
-    private static let stepInterval = Duration.milliseconds(250)
+    private static let stepInterval = Duration.seconds(1)
+    /// How long it tries to undo its moves, or those of a run that has died.
+    private static let undoingMax = Duration.seconds(60)
 
     private let client: any APIClient
     private let console: any MoveConsole
@@ -37,18 +39,17 @@ package struct MoveCommand {
 
     package func run(_ given: MoveSettings) async throws(APIError) -> (report: MoveReport, outcome: Outcome) {
         var settings: MoveSettings = given
-        try await checkPermissions(evicts: settings.drain?.disablesEviction != true)
+        try await checkPermissions(for: settings.drain)
         if let drain = given.drain { settings.drain?.nodes = try await nodes(of: drain) }
         if let drain = settings.drain, drain.nodes.isEmpty {
             console.say("No node matches \(drain.nodeSelector).")
             return (MoveReport(), settings.isDryRun ? .planned : .executed)
         }
         let strategy = try await ClusterStrategy(of: client, pluginDirectory: settings.planner.pluginDirectory)
-        let doubt = strategy.doubt(aboutPlanWith: settings.planner.strategy(for: strategy))
-        let mirror = try ClusterMirror(client, settings.planner, strategy, time: time)
+        let mirror = ClusterMirror(client, settings.planner, strategy, time: time)
         let watching: Task<Void, Never> = mirror.watch()
         let result: Result<(report: MoveReport, outcome: Outcome), APIError>
-        do throws(APIError) { result = .success(try await run(settings, mirror, doubt)) } catch {
+        do throws(APIError) { result = .success(try await run(settings, mirror, strategy.doubt)) } catch {
             result = .failure(error)
         }
         // The caller closes the client next.
@@ -57,39 +58,56 @@ package struct MoveCommand {
         return try result.get()
     }
 
-    /// - Parameter doubt: Why the plan's targets may be nodes that the cluster's strategy rejects.
+    /// - Parameter doubt: What the forecast cannot know.
     private func run(
         _ settings: MoveSettings, _ mirror: ClusterMirror, _ doubt: String?
     ) async throws(APIError) -> (report: MoveReport, outcome: Outcome) {
-        while !mirror.isComplete { try await pause() }
-        let cluster = WatchedCluster(client, mirror: mirror, settings, console: console, time: time)
+        while !mirror.isComplete { try await pause(.milliseconds(100)) }
+        let cluster = WatchedCluster(client, mirror: mirror, console: console, time: time)
         try await endOpenMoves(cluster, settings)
 
-        var run = try CommandRun(cluster, settings)
-        if let doubt, settings.drain == nil {
-            run.report.failure = doubt
-            return (run.report, .planned)
+        var run: any CommandRun
+        if let drain = settings.drain {
+            run = DrainRun(drain, settings, in: cluster)
+        } else {
+            run = try RebalanceRun(settings, in: cluster)
         }
+        if let doubt { run.report.unchecked.append(doubt) }
         try await run.prepare()
-        if doubt != nil {
-            run.report.conditions.append("where the cluster's strategy places the replacements, if anywhere")
-        }
         console.show(run.report)
         if settings.isDryRun || run.report.lacksConsent { return (run.report, .planned) }
-        guard run.report.pods.isEmpty || console.confirm() else { return (run.report, .declined) }
-        try await run.start()
-        while await !run.step(isInterrupted: console.isInterrupted) { try await pause() }
-        await run.finish()
+        let isHarmless: Bool = run.report.pods.isEmpty && (!settings.cordonsFreedNodes || run.report.emptyNodes.isEmpty)
+        guard isHarmless || console.confirm() else { return (run.report, .declined) }
+        try await execute(&run, timeout: settings.timeout)
         return (run.report, .executed)
     }
 
-    private func pause() async throws(APIError) {
-        do { try await time.sleep(for: Self.stepInterval) } catch { throw .timeout() }
+    private func execute(_ run: inout any CommandRun, timeout: Duration?) async throws(APIError) {
+        let began: Duration = time.uptime
+        var stoppedAt: Duration?
+        try await run.start()
+        // The scheduler has to see the closed nodes first.
+        if !run.report.pods.isEmpty { try await pause(.milliseconds(500)) }
+        while await !run.step(), time.uptime - (stoppedAt ?? time.uptime) < Self.undoingMax {
+            try await pause()
+            let hasTimedOut: Bool = timeout.map { time.uptime - began > $0 } ?? false
+            if run.report.failure == nil, console.isInterrupted || hasTimedOut {
+                let reason: String = console.isInterrupted ? "the command was interrupted" : "--timeout has passed"
+                console.say("Stopping, because \(reason).")
+                run.stop(because: reason)
+            }
+            if run.report.failure != nil { stoppedAt = stoppedAt ?? time.uptime }
+        }
+        await run.finish()
     }
 
-    /// Finishes or undoes the moves of runs that have died, so that the plan begins with a settled cluster.
+    private func pause(_ duration: Duration = stepInterval) async throws(APIError) {
+        do { try await time.sleep(for: duration) } catch { throw .timeout() }
+    }
+
+    /// Undoes the moves of runs that have died, so that the plan begins with a settled cluster.
     private func endOpenMoves(_ cluster: WatchedCluster, _ settings: MoveSettings) async throws(APIError) {
-        let pods: [CoreV1.Pod] = try await client.list(CoreV1.Pod.self, SurgeRecord.Mover.command.selection)
+        let pods: [CoreV1.Pod] = try await client.list(CoreV1.Pod.self, Mover.command.selection)
         let count: Int = Set(pods.compactMap(\.podMovedByCommand)).count
         guard count > 0 else { return }
         let found = "Another run has \(count.counting("open move"))"
@@ -97,18 +115,14 @@ package struct MoveCommand {
             return console.say("\(found), which a real run ends first if that run has died.")
         }
         console.say("\(found). Ending \(count == 1 ? "it" : "them") first, or leaving that to the run if it is active.")
-        var recovery = await CommandRun.recovery(of: cluster, settings)
+        var leftovers = Leftovers(of: .command)
         let began: Duration = time.uptime
-        var said: Set<String> = []
-        repeat {
-            if let timeout = settings.timeout, time.uptime - began > timeout { cluster.request.isStopping = true }
-            await recovery.step()
-            for line in recovery.progress.running.compactMap(\.waitingLine) where said.insert(line).inserted {
-                console.say(line)
+        do throws(APIError) {
+            while try await !leftovers.step(in: cluster, reader: client), time.uptime - began < Self.undoingMax {
+                try await pause()
             }
-            try await pause()
-        } while recovery.awaitsMoves(before: settings)
-        if !recovery.progress.running.isEmpty { console.say("The other run is active, and keeps its moves.") }
+        } catch { cluster.warn("the moves of another run could not be ended: \(error.message)") }
+        if leftovers.activeCount > 0 { console.say("The other run is active, and keeps its moves.") }
     }
 
     private func nodes(of drain: MoveSettings.Drain) async throws(APIError) -> [String] {
@@ -121,12 +135,13 @@ package struct MoveCommand {
     }
 
     /// - Throws: An error that names all missing permissions.
-    private func checkPermissions(evicts: Bool) async throws(APIError) {
+    private func checkPermissions(for drain: MoveSettings.Drain?) async throws(APIError) {
         let pods = ResourceAddress(CoreV1.Pod.messageType)
         var needs: [(verbs: [String], address: ResourceAddress)] =
             ClusterMirror.requiredKinds.map { (["list", "watch"], ResourceAddress($0)) }
         needs += [
-            (["get", "create", "patch", "delete"], pods), (evicts ? ["create"] : [], pods.part("eviction")),
+            (drain?.allowsDowntime == true ? ["get"] : ["get", "create", "patch"], pods),
+            drain?.disablesEviction == true ? (["delete"], pods) : (["create"], pods.part("eviction")),
             (["get", "patch"], ResourceAddress(CoreV1.Node.messageType)),
         ]
         for type in [

@@ -13,7 +13,9 @@ package struct MoveSettings: Sendable {
         package var evictsBarePods = false
         package var ignoresDaemonSets = false
         package var deletesEmptyDirData = false
-        /// Pods are deleted instead, and budgets are ignored.
+        /// Pods neither surge nor pass the gate, as with kubectl.
+        package var allowsDowntime = false
+        /// Pods are deleted instead, and budgets are ignored. Needs ``allowsDowntime``.
         package var disablesEviction = false
         /// nil for each pod's own.
         package var gracePeriodSeconds: Int?

@@ -5,35 +5,25 @@ import SchedulerEngine
 import Wire
 
 extension RebalancingSession {
-    /// Counts a pod that has been told to end, and records its event.
-    func reportRemoval(_ move: PodMove) {
-        link.metrics.recordEviction()
-        let purpose: String =
-            switch move.balances {
-            case .usage: "relieve \(move.from)"
-            case .topologySpread, .zones: "spread its workload evenly"
-            case nil: move.makesRoomFor.map { "make room for \($0)" } ?? "free \(move.from)"
-            }
-        let place: String =
-            move.surges ? "its replacement is available" : "a place on \(move.to) is reserved for its replacement"
-        link.record(
-            EventNote(.normal, about: reference(toPodOf: move), "Rebalanced", "Evicted to \(purpose); \(place)"))
-    }
-
-    /// Counts an outcome, and records its event. That of an eviction has been recorded before its move ends.
-    func report(_ outcome: RebalanceProgress.Outcome) {
-        switch outcome {
-        case .moved(let move, let replacement, let node):
-            link.metrics.record(node == move.to ? .asPlanned : .otherNode)
-            if move.surges { reportRemoval(move) }
-            guard node != move.to else { return }
-            reportFailure(of: move, "the replacement \(replacement) runs on \(node), not on \(move.to) as planned")
-        case .evicted: break
-        case .failed(let move, let message):
+    /// Counts what has happened, and records its event.
+    func report(_ event: MoveEvent) {
+        switch event {
+        case .detached: break
+        case .evicted(let move, _):
+            link.metrics.recordEviction()
+            let purpose: String =
+                switch move.planned.balances {
+                case .usage: "relieve \(move.planned.from)"
+                case .topologySpread, .zones: "spread its workload evenly"
+                case nil: "free \(move.planned.from)"
+                }
+            let message: String = "Evicted to \(purpose)\(move.isDetached ? "; its replacement is available" : "")"
+            link.record(EventNote(.normal, about: reference(toPodOf: move.planned), "Rebalanced", message))
+        case .replaced(let move, _, let node): link.metrics.record(node == move.planned.to ? .asPlanned : .otherNode)
+        case .gaveUp(let move, let setback):
             link.metrics.record(.failed)
-            reportFailure(of: move, message)
-        case .stays(let name, let message):
-            link.record(EventNote(.warning, about: reference(toNode: name), "PodNotMoved", message))
+            link.record(
+                EventNote(.warning, about: reference(toPodOf: move.planned), "RebalanceFailed", setback.message))
         case .freed(let name):
             link.metrics.recordFreeNode()
             let message = "Rebalancing has moved all workloads off this node"
@@ -41,8 +31,8 @@ extension RebalancingSession {
         }
     }
 
-    private func reportFailure(of move: PodMove, _ message: String) {
-        link.record(EventNote(.warning, about: reference(toPodOf: move), "RebalanceFailed", message))
+    func report(_ kept: MartletSchedulingV1.KeptNode) {
+        link.record(EventNote(.warning, about: reference(toNode: kept.name), "PodNotMoved", kept.message))
     }
 
     private func reference(toPodOf move: PodMove) -> CoreV1.ObjectReference {

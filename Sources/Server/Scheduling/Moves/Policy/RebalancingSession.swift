@@ -7,38 +7,32 @@ import SchedulerEngine
 import Wire
 
 /// Moves pods as the SchedulingPolicy asks.
-package let policyRebalancing: SchedulerCompanion = { await RebalancingSession(link: $0).run() }
+///
+/// - Parameter mover: Has the identity of moves.
+package func policyRebalancing(as mover: any APIClient) -> SchedulerCompanion {
+    { await RebalancingSession(link: $0, client: mover).run() }
+}
 
-/// Runs a ``Rebalancer`` on the real cluster while a scheduling session runs.
-struct RebalancingSession: RebalancedCluster, Sendable {
+/// Steps a ``PolicyRun`` on the real cluster while a scheduling session runs.
+struct RebalancingSession: PolicyCluster, Sendable {
     let link: SchedulerLink
-
-    func timeUnchanged(_ pod: CoreV1.Pod) -> Duration {
-        ResourceVersion(pod.metadata.resourceVersion).map(link.revisionAge) ?? .zero
-    }
+    let client: any APIClient
 
     /// Rebalances as the policy asks, until the task is cancelled.
     func run() async {
-        var rebalancer = Rebalancer(self)
+        var started: PolicyRun?
         var timer: Task<Void, Never>?
         var watching: Task<Void, Never>?
-        var hasResumed = false
         for await _ in link.engine.wakeUps {
-            if !hasResumed {
-                await rebalancer.resume()
-                link.engine.finishResuming()
-                hasResumed = true
-            }
-            await rebalancer.step()
-            let progress: RebalanceProgress = rebalancer.progress
-            link.engine.reportChanges(!progress.running.isEmpty)
-            link.metrics.setProgress(
-                moves: progress.consolidation.planned.count + progress.running.count,
-                isPaused: progress.failures.pause != nil)
+            // The policy is known only from the first wake-up on.
+            var run: PolicyRun = started ?? PolicyRun(self)
+            await run.step()
+            started = run
+            link.metrics.setProgress(moves: run.moves.count, isPaused: run.progress.failures.pause != nil)
             // A cluster that never rebalances does not pay for these watches.
-            if watching == nil, progress.isActive { watching = Task { await link.watchOwners() } }
+            if watching == nil, run.isActive { watching = Task { await link.watchOwners() } }
             timer?.cancel()
-            timer = rebalancer.interval.map { interval in
+            timer = run.interval.map { interval in
                 Task {
                     do { try await link.time.sleep(for: interval) } catch { return }  // Another step has come first.
                     link.engine.wake()
@@ -52,47 +46,22 @@ struct RebalancingSession: RebalancedCluster, Sendable {
     }
 
     var now: Timestamp { link.time.now }
-    var uptime: Duration { link.time.uptime }
-    var client: any APIClient { link.client }
-    var request: RebalanceRequest { RebalanceRequest(policy) }
+    var reader: any APIClient { link.client }
     var policy: MartletSchedulingV1.SchedulingPolicy? { link.engine.policy }
     var changes: UInt64 { link.changes }
     var markedNodes: MarkedNodes { link.engine.markedNodes }
-    var owners: [String: OwnerDescription]? { link.owners }
+    var owners: [String: OwnerDescription] { link.owners ?? [:] }
+    var hasOwners: Bool { link.owners != nil }
 
-    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) async -> Answer? {
-        await link.ask(body)
+    func ask<Answer: Sendable>(
+        _ body: @escaping @Sendable (inout SchedulerEngine) -> Answer
+    ) async throws(APIError) -> Answer {
+        guard let answer = await link.ask(body) else { throw .timeout() }
+        return answer
     }
 
-    func plan(
-        _ limits: ConsolidationLimits, for request: RebalanceRequest
-    ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
-        try await link.plan(limits, with: request.strategy)
-    }
-
-    func describe(_ pod: CoreV1.Pod) -> PodDescription { link.describe(pod) }
-
-    func explain(_ error: APIError, ofCreationIn namespace: String) async -> APIError {
-        // Quotas and Pod Security respond with 403 too.
-        guard error.code == 403 else { return error }
-        do throws(APIError) {
-            if try await client.isAllowed("create", ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)) {
-                return error
-            }
-            return .failure("the scheduler may not create pods; apply the manifest rebalancing.yaml")
-        } catch { return error }
-    }
-
-    func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await client.ownerGeneration(of: pod) }
-
-    func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError) {
-        try await client.evict(move, isDryRun: isDryRun)
-        if isDryRun { return }
-        reportRemoval(move)
-    }
-
-    func setTaint(_ isTainted: Bool, on node: String) async throws(APIError) {
-        try await client.set(MarkedNodes.taint, isTainted, on: node)
+    func plan(_ limits: ConsolidationLimits) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+        try await link.plan(limits, with: RequestedStrategies(inUseBy: policy))
     }
 
     func publish(_ report: RebalanceReport, onlyIf request: RebalanceRequest?) async throws(APIError) -> Bool {

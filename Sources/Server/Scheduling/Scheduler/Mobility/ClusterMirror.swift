@@ -23,7 +23,7 @@ package final class ClusterMirror {
 
         package init() {}
 
-        /// The strategy that chooses the targets.
+        /// The strategy of the forecast.
         package func strategy(for cluster: ClusterStrategy) -> PlanStrategy {
             var chosen = strategy ?? cluster.planStrategy ?? usualStrategy
             if let config { chosen.config = config }
@@ -51,12 +51,11 @@ package final class ClusterMirror {
     private let advisor: AdvisorEngine
     private let strategies: SimulatedStrategies
     private var marks: MarkedNodes = MarkedNodes()
-    private var updates: UInt64 = 0
     private var usage: (readAt: Duration, values: ClusterUsage, failure: String?)?
 
     package init(
         _ client: any APIClient, _ settings: Settings, _ clusterStrategy: ClusterStrategy, time: any TimeSource
-    ) throws(APIError) {
+    ) {
         self.clusterStrategy = clusterStrategy
         self.client = client
         self.settings = settings
@@ -64,11 +63,6 @@ package final class ClusterMirror {
         let plugins = PluginLoader.martlet(directory: settings.pluginDirectory)
         advisor = AdvisorEngine(time: time, plugins: plugins, calls: StrategyCalls(), mayLoad: false)
         strategies = SimulatedStrategies(plugins: plugins, time: time)
-        // Its filter is asked again before each move.
-        guard case .known(let own, filters: true) = clusterStrategy else { return }
-        do throws(PluginRefusal) { advisor.use(try plugins.loadContained(own.id, config: own.config)) } catch {
-            throw .unusableStrategy(error)
-        }
     }
 
     /// Watches until the returned task is cancelled.
@@ -94,16 +88,10 @@ package final class ClusterMirror {
                 input.pods[index] = PodUpdates.Update(name: update.name, description: pod)
             }
             for node in input.nodes { marks.update(node.name, node.description) }
-            if !input.pods.isEmpty || !input.nodes.isEmpty || !input.budgets.isEmpty { updates += 1 }
         }
     }
 
     package var owners: [String: OwnerDescription]? { feeds.owners?.descriptions }
-
-    package var changes: UInt64 {
-        catchUp()
-        return updates + (feeds.owners?.changes ?? 0)
-    }
 
     package var markedNodes: MarkedNodes {
         catchUp()
@@ -121,7 +109,6 @@ package final class ClusterMirror {
     ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
         catchUp()
         var snapshot: ClusterSnapshot = advisor.snapshot
-        snapshot.removeOwnTaints()
         snapshot.pricing = settings.pricing
         snapshot.contents.nowSeconds = time.now.seconds
         // The first plan of a drain is made before the cordon.
@@ -138,13 +125,11 @@ package final class ClusterMirror {
         if limits.drainedNodes.isEmpty, !limits.options.balances, snapshot.contents.usage == ClusterUsage() {
             snapshot.usageFailure = snapshot.usageFailure ?? "the cluster has none; install metrics-server"
         }
+        snapshot.removeOwnChanges(for: limits)
         let strategy = settings.strategy(for: clusterStrategy)
         var simulation = SimulationRequest(limits)
         simulation.strategy = strategy.id
         simulation.config = strategy.config
-        simulation.consolidation?.sharesStrategy = strategy == clusterStrategy.planStrategy
         return try snapshot.simulate(simulation, with: try strategies.host(for: simulation, snapshot, StrategyCalls()))
     }
-
-    package func describe(_ pod: CoreV1.Pod) -> PodDescription { PodDescription(pod) }
 }

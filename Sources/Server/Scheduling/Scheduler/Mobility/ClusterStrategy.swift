@@ -9,7 +9,7 @@ import Wire
 package enum ClusterStrategy: Sendable {
     /// Kubernetes' default scores. A cluster without a SchedulingPolicy is assumed to have them.
     case standard
-    case known(PlanStrategy, filters: Bool)
+    case known(PlanStrategy)
     case unknown(reason: String)
 
     /// - Parameter pluginDirectory: May have the library of a strategy that did not come with Martlet.
@@ -35,13 +35,13 @@ package enum ClusterStrategy: Sendable {
             return
         }
         let isIncluded = !PluginLoader.needsTrial(inUse.strategy)
-        let remedy = "martlet rebalance needs the library of the scheduler in --plugin-dir"
+        let remedy = "for a better forecast, put the library of the scheduler in --plugin-dir"
         do throws(PluginRefusal) {
             let loaded = try PluginLoader.martlet(directory: pluginDirectory)
                 .loadContained(inUse.strategy, config: inUse.config)
             self =
                 isIncluded || loaded.sha256 == policy?.status.active?.sha256
-                ? .known(PlanStrategy(inUse.strategy, config: inUse.config), filters: loaded.narrows)
+                ? .known(PlanStrategy(inUse.strategy, config: inUse.config))
                 : .unknown(
                     reason: "\(pluginDirectory) has another version of the strategy \(inUse.strategy); \(remedy)")
         } catch {
@@ -51,20 +51,16 @@ package enum ClusterStrategy: Sendable {
     }
 
     /// Nil unless a plan should use it instead of its usual one.
-    package var planStrategy: PlanStrategy? { if case .known(let strategy, _) = self { strategy } else { nil } }
+    package var planStrategy: PlanStrategy? { if case .known(let strategy) = self { strategy } else { nil } }
 
-    /// Why a plan with this strategy could bind a pod to a node that the cluster's strategy rejects; nil if it cannot.
-    package func doubt(aboutPlanWith strategy: PlanStrategy) -> String? {
-        switch self {
-        case .unknown(let reason): "it is not known which nodes the cluster's strategy accepts: \(reason)"
-        case .known(let own, filters: true) where own != strategy:
-            "only the cluster's strategy \(own.id) knows which nodes it accepts; omit --strategy and --config"
-        case .known, .standard: nil
-        }
+    /// What a forecast cannot know; nil if it can use the cluster's strategy.
+    package var doubt: String? {
+        guard case .unknown(let reason) = self else { return nil }
+        return "which nodes the cluster's strategy accepts: \(reason)"
     }
 }
 
-/// A strategy that chooses the targets of a plan.
+/// A strategy with which a plan forecasts its targets.
 package struct PlanStrategy: Equatable, Sendable {
     /// For a cluster with the standard scores: what predicts them, what frees nodes, and what balances them.
     package static let builtIn = PlanStrategy(PluginHost.builtInID)

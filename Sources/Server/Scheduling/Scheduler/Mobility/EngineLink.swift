@@ -20,8 +20,6 @@ package final class EngineLink: Sendable {
         var markedNodes = MarkedNodes()
         var changes: UInt64 = 0
         var isListed = false
-        var hasResumed = false
-        var reportsChanges = false
         var errand: (@Sendable (inout SchedulerEngine, Surroundings) -> Void)?
         /// Ends the wait for the last errand.
         var abort: (@Sendable () -> Void)?
@@ -58,12 +56,8 @@ package final class EngineLink: Sendable {
                 surroundings.volumes = volumes
                 input.errand = { [surroundings] in errand(&$0, surroundings) }
             }
-            // The places of another leader's moves are reserved before any pod is placed.
-            if !state.hasResumed, state.policy?.status.rebalance?.moves.first?.startTime != nil {
-                input.placementsMax = nil
-            }
             defer { state.isListed = isListed }
-            return isListed && (!state.isListed || isUrgent || isChanged && state.reportsChanges)
+            return isListed && (!state.isListed || isUrgent)
         }
         if isNews { wake() }
     }
@@ -78,23 +72,6 @@ package final class EngineLink: Sendable {
     package var markedNodes: MarkedNodes { state.withLock { $0.markedNodes } }
 
     package func wake() { waker.yield() }
-
-    /// Reports a change of objects that the session does not watch.
-    func noteChange() {
-        if state.withLock({ $0.reportsChanges }) { wake() }
-    }
-
-    /// Sets whether each change of the cluster is a wake-up.
-    package func reportChanges(_ isWanted: Bool) { state.withLock { $0.reportsChanges = isWanted } }
-
-    /// Lets the session place pods, if it has waited for the reservations of another leader.
-    package func finishResuming() {
-        let notify = state.withLock { state in
-            state.hasResumed = true
-            return state.notifySession
-        }
-        notify?()
-    }
 
     /// Runs `body` on the engine's thread. Allows one call at a time.
     ///

@@ -2,10 +2,10 @@ import SchedulerEngine
 
 /// The nodes that concern rebalancing even if it has no plan.
 package struct MarkedNodes: Equatable, Sendable {
-    /// Marks a node that is being emptied. It is only a preference, so that it can never keep a pod pending.
-    package static let taint = Taint("scheduling.martlet.dev/emptying", "", .preferNoSchedule)
+    /// Closes a node while the policy rebalances.
+    package static let taint = Taint("scheduling.martlet.dev/emptying", "", .noSchedule)
     /// The same for `martlet rebalance`, whose taints the policy must leave alone.
-    package static let commandTaint = Taint("scheduling.martlet.dev/rebalancing", "", .preferNoSchedule)
+    package static let commandTaint = Taint("scheduling.martlet.dev/rebalancing", "", .noSchedule)
 
     package private(set) var tainted: Set<String> = []
     package private(set) var taintedByCommand: Set<String> = []
@@ -19,17 +19,21 @@ package struct MarkedNodes: Equatable, Sendable {
         func set(_ nodes: inout Set<String>, _ isMember: Bool?) {
             if isMember == true { nodes.insert(name) } else { nodes.remove(name) }
         }
-        set(&tainted, node?.taints.contains(Self.taint))
-        set(&taintedByCommand, node?.taints.contains(Self.commandTaint))
+        set(&tainted, node?.taints.contains { $0.key == Self.taint.key })
+        set(&taintedByCommand, node?.taints.contains { $0.key == Self.commandTaint.key })
         set(&leaving, node?.isLeaving)
     }
 }
 
 extension ClusterSnapshot {
-    /// Removes the taints of earlier plans.
+    /// Removes the taints of rebalancing, and the surge that the plan is to judge.
+    mutating func removeOwnChanges(for limits: ConsolidationLimits) {
+        removeOwnTaints()
+        limits.placed?.undo(in: &contents)
+    }
+
     mutating func removeOwnTaints() {
-        for index in contents.nodes.indices {
-            contents.nodes[index].taints.removeAll { $0 == MarkedNodes.taint || $0 == MarkedNodes.commandTaint }
-        }
+        let keys: [String] = [MarkedNodes.taint.key, MarkedNodes.commandTaint.key]
+        for index in contents.nodes.indices { contents.nodes[index].taints.removeAll { keys.contains($0.key) } }
     }
 }

@@ -51,7 +51,6 @@ struct ObservedOwner: Sendable {
         description.templateDemand?.nodeName = spec.nodeName.isEmpty ? nil : spec.nodeName
         probeSeconds = (spec.initContainers + spec.containers).map(Self.startSeconds).max() ?? 0
         description.startSecondsMax = max(description.startSecondsMax, probeSeconds)
-        description.hasGates = !spec.schedulingGates.isEmpty
         description.templateLabels = template.map { Labels(of: $0.metadata) }
         description.templateVolumes = Set(spec.volumes.map(\.name))
     }
@@ -67,7 +66,6 @@ struct ObservedOwner: Sendable {
     }
 
     private mutating func count(_ replicas: Int, ready: Int, available: Int) {
-        description.observedReplicas = replicas
         description.availableReplicas = available
         description.isSettled =
             replicas == description.replicas && (description.minReadySeconds == 0 || available >= ready)
@@ -101,6 +99,7 @@ struct ObservedOwner: Sendable {
             if let parent = owner.parent, activeSets[parent, default: 0] > 1 { owner.isSuperseded = true }
             if let rollout = owner.parent.flatMap({ deployments[$0] }) {
                 owner.canSurge = rollout.surgesMax > 0
+                owner.parentReplicas = rollout.replicas
                 owner.startSecondsMax = max(rollout.progressDeadlineSeconds, set.probeSeconds)
                 if rollout.replacesPods { owner.isSuperseded = true }
                 if !rollout.isObserved || rollout.replicas != owner.replicas { owner.isSettled = false }

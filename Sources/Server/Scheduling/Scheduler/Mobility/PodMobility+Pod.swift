@@ -26,7 +26,7 @@ extension PodMobility {
         if described.startedAtSeconds != nil || isReady { addresses = pod.status.podIPs.map(\.ip) }
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }
         let annotations: [String: String] = pod.metadata.annotations
-        isDetached = ownerKind == "Deployment" && annotations[MoveAnnotation.detached] != nil
+        isDetached = ownerKind == "Deployment" && annotations[DetachedPod.annotation] != nil
         isSafeToEvict = annotations[NodeTenancy.safeToEvictAnnotation] == "true"
         if let value = annotations[NodeTenancy.doNotDisruptAnnotation], value != "false" {
             protectedUntilSeconds = Self.endOfProtection(value, startSeconds: described.startedAtSeconds)

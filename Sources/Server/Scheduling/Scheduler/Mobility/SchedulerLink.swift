@@ -12,20 +12,16 @@ package typealias SchedulerCompanion = @Sendable (SchedulerLink) async -> Void
 package struct SchedulerLink: Sendable {
     package let engine: EngineLink
     package let metrics: RebalanceMetrics
-    package let revisionAge: RevisionAge
     private let simulations: SimulationQueue
-    private let rules: ResourceRules
     private let writer: SchedulingWriter
     private let ownerFeeds: OwnerFeeds = OwnerFeeds()
 
     init(
-        engine: EngineLink, strategies: SimulatedStrategies, rules: ResourceRules, writer: SchedulingWriter,
-        metrics: RebalanceMetrics, revisionAge: @escaping RevisionAge
+        engine: EngineLink, strategies: SimulatedStrategies, writer: SchedulingWriter,
+        metrics: RebalanceMetrics
     ) {
         self.engine = engine
         self.metrics = metrics
-        self.revisionAge = revisionAge
-        self.rules = rules
         self.writer = writer
         simulations = SimulationQueue(strategies)
     }
@@ -41,7 +37,7 @@ package struct SchedulerLink: Sendable {
     package var owners: [String: OwnerDescription]? { ownerFeeds.isComplete ? ownerFeeds.descriptions : nil }
 
     /// Watches until the task is cancelled.
-    package func watchOwners() async { await ownerFeeds.run(client, time, logger) { engine.noteChange() } }
+    package func watchOwners() async { await ownerFeeds.run(client, time, logger) {} }
 
     /// Runs `body` between two decisions of the engine. Returns nil if the task is cancelled.
     package func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) async -> Answer? {
@@ -66,9 +62,9 @@ package struct SchedulerLink: Sendable {
         guard var snapshot = taken else { throw .timeout() }
         snapshot.contents.owners = ownerFeeds.descriptions
         snapshot.contents.endpoints = ownerFeeds.endpoints
-        snapshot.removeOwnTaints()
         snapshot.contents.nowSeconds = time.now.seconds
         if reading.sample.isEmpty { snapshot.setUsage(reading) }
+        snapshot.removeOwnChanges(for: limits)
         let status: Message = try await simulations.run(SimulationRequest(limits)) {
             snapshot
         } usage: {
@@ -76,8 +72,6 @@ package struct SchedulerLink: Sendable {
         }
         return MartletSchedulingV1.SchedulingSimulationStatus(unchecked: status)
     }
-
-    package func describe(_ pod: CoreV1.Pod) -> PodDescription { rules.described(pod, known: RecentReplicas()).pod }
 
     package func record(_ note: EventNote) { writer.events.record(note) }
 

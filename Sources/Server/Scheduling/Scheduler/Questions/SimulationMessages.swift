@@ -52,7 +52,6 @@ extension MartletSchedulingV1.PodMove {
         uid = move.uid
         from = move.from
         to = move.to
-        makesRoomFor = move.makesRoomFor?.description ?? ""
         surge = move.surges
         opensNode = move.opensNode
         balances = move.balances?.rawValue ?? ""
@@ -61,10 +60,7 @@ extension MartletSchedulingV1.PodMove {
 
 extension PodMove {
     package init(_ move: MartletSchedulingV1.PodMove) {
-        let waiting: [String] = move.makesRoomFor.split(separator: "/", maxSplits: 1).map(String.init)
-        self.init(
-            pod: PodName(move.namespace, move.name), uid: move.uid, from: move.from, to: move.to,
-            makesRoomFor: waiting.count == 2 ? PodName(waiting[0], waiting[1]) : nil)
+        self.init(pod: PodName(move.namespace, move.name), uid: move.uid, from: move.from, to: move.to)
         surges = move.surge
         opensNode = move.opensNode
         balances = Imbalance.Reason(rawValue: move.balances)

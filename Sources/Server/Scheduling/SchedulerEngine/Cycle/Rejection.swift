@@ -66,10 +66,7 @@ extension SchedulerEngine {
     /// Explains why no node is feasible, and preempts other pods if that helps.
     mutating func rejection(of entry: PodEntry, _ cache: ClassCache) -> Rejection {
         var (rejection, candidate) = explanation(of: entry, cache)
-        guard let candidate else {
-            if let node = roomNomination(of: entry) { rejection.nominatedNode = node }
-            return rejection
-        }
+        guard let candidate else { return rejection }
         rejection.preemption = preempt(candidate, for: entry)
         rejection.nominatedNode = entry.nominatedNode
         return rejection

@@ -6,8 +6,6 @@ public struct OwnerDescription: Equatable, Sendable {
     public var isSettled: Bool
     /// Its Deployment allows an extra pod.
     public var canSurge: Bool
-    /// Whether a new pod has scheduling gates, and so cannot name its node.
-    public var hasGates = false
     /// The labels of a new pod before admission.
     public var templateLabels: Labels?
     /// The names of a new pod's volumes before admission.
@@ -18,13 +16,13 @@ public struct OwnerDescription: Equatable, Sendable {
     public var templateDemand: NodeDemand?
     /// UID of its own controller, such as a Deployment.
     public var parent: String?
+    /// spec.replicas of its Deployment, which counts the pods of all its ReplicaSets.
+    public var parentReplicas: Int?
     /// How long a new pod may take to become ready, by its Deployment's progress deadline and by its probes.
     public var startSecondsMax = 300
     /// metadata.generation.
     public var generation = 0
     public var minReadySeconds = 0
-    /// status.replicas: the active pods that its controller has seen.
-    public var observedReplicas = 0
     /// status.availableReplicas.
     public var availableReplicas = 0
     /// It is being deleted, or its Deployment is replacing it.

@@ -28,7 +28,7 @@ public struct PodMobility: Hashable, Sendable {
     /// Kind and name of its controller; empty without one.
     public var ownerKind = ""
     public var ownerName = ""
-    /// Whether a drain has taken it from its ReplicaSet, and has made the Deployment its controller.
+    /// Whether a move has taken it from its ReplicaSet, and has made the Deployment its controller.
     public var isDetached = false
     /// Names of its `emptyDir` volumes on disk, unless an annotation declares them safe.
     public var emptyDirs: [String] = []
@@ -77,21 +77,24 @@ extension PodDescription {
     /// Whether it is the pod of a surge that its ReplicaSet does not control.
     var isExtra: Bool { mobility.isDetached || replaces != nil && mobility.ownerKind == "Deployment" }
 
-    /// Why no replacement can run beside it, as a clause about the pod; nil if one can.
-    public func extraPodObstacle(_ owner: OwnerDescription?) -> String? {
-        guard owner?.canSurge == true else { return "it does not belong to a Deployment that allows an extra pod" }
+    /// Why its replacement cannot start first, as a clause about the pod; nil if it can.
+    ///
+    /// - Parameter mayBeSkewed: Whether its workload has another pod that can serve meanwhile, so that its spread comes
+    ///   first. The scheduler would count the old pod, and so avoid that pod's domain.
+    public func surgeObstacle(_ owner: OwnerDescription?, mayBeSkewed: Bool) -> String? {
+        guard let owner, owner.canSurge else { return "it does not belong to a Deployment that allows an extra pod" }
         if !canRunTwice { return "its volumes or its anti-affinity exclude a second pod" }
-        return mobility.isReady ? nil : "it is not ready"
-    }
-
-    /// Why a replacement that names its node cannot start first. No scheduler binds volumes or allocates devices for it.
-    func surgeObstacle(_ owner: OwnerDescription?) -> String? {
-        if let obstacle = extraPodObstacle(owner) { return obstacle }
-        if owner?.hasGates == true { return "its scheduling gates need the scheduler" }
-        if mobility.hasEphemeralClaim || deviceClaims != nil || devices != nil {
-            return "it needs the scheduler for its volumes or devices"
+        // A new pod gets a new ephemeral volume.
+        let isLocal: Bool = mobility.anchor == .localData && !mobility.hasEphemeralClaim
+        if isLocal || isTiedToNode || mobility.anchor == .pinned || owner.templateDemand?.nodeName != nil {
+            return "it is tied to its node"
         }
-        return nil
+        if mobility.anchor == .podGroup { return "it is in a PodGroup" }
+        let constraints: [SpreadConstraint] = interPodRules.spread + interPodRules.preferredSpread
+        if mayBeSkewed, constraints.contains(where: { !$0.countsPeers }) {
+            return "its spread constraint would count the old pod"
+        }
+        return mobility.isReady ? nil : "it is not ready"
     }
 
     /// The labels that its replacement is expected to have. An operator may have given this pod further ones.

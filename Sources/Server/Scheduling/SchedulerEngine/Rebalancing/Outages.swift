@@ -1,49 +1,82 @@
-/// The pods that are leaving, by UID, each with the labels of the pod that serves in its place; nil if none does.
-public typealias Departures = [String: Labels?]
+/// A workload, a Service or a disruption budget that a pod serves.
+public struct Dependent: Equatable, Sendable {
+    /// `Service shop/db-primary`
+    public var title: String
+    /// Other pods that serve it, and are ready on a healthy node. Not all are listed, except for a workload.
+    public var others: [PodName]
+    /// Accepts the labels of the new pods that will serve it; nil if that is not known of any.
+    var selector: LabelSelector?
 
-/// Finds what has no ready pod without a certain one: its workload, Services and disruption budgets.
+    public init(title: String, others: [PodName], selector: LabelSelector? = nil) {
+        self.title = title
+        self.others = others
+        self.selector = selector
+    }
+
+    /// - Parameter replacement: The labels of a pod that is ready before the old one leaves; nil if there is none.
+    public func isServed(by replacement: Labels?) -> Bool { replacement.flatMap { selector?.accepts($0) } ?? false }
+}
+
+/// Finds what depends on a pod.
 ///
-/// A Service's endpoints come from its EndpointSlices. They lag behind the pods, so its selector must agree that one is left.
+/// A Service's endpoints come from its EndpointSlices. They lag behind the pods, so a Service is a ``Dependent`` a second
+/// time by its selector.
 struct Outages {
     private struct Key: Hashable {
         var namespace: String
         var labels: Labels
     }
 
-    private typealias Group = (title: String, selector: LabelSelector)
+    typealias Group = (title: String, selector: LabelSelector)
+
+    /// Largest number of pods that a search beyond the pod's workload returns.
+    private static let foreignPodsMax: Int = 8
 
     private var known: [Key: [Group]] = [:]
     private var podsByAddress: [String: [PodEntry]]?
     private var hasServiceWithoutSelector: Bool?
 
-    /// Returns titles such as `Service shop/db-primary`.
-    ///
-    /// - Parameter replacement: The labels of one that is ready before the pod leaves; nil if there is none.
-    mutating func caused(
-        byRemoving pod: PodDescription, replacement: Labels?, after departures: Departures = [:],
-        in engine: borrowing SchedulerEngine
-    ) -> [String] {
+    /// - Parameters:
+    ///   - owners: UIDs of the controllers of its workload.
+    ///   - othersMax: How many other pods suffice for each result.
+    mutating func dependents(
+        of pod: PodDescription, owners: [String], othersMax: Int, in engine: borrowing SchedulerEngine
+    ) -> [Dependent] {
         guard let entry = engine.pods[pod.name], !pod.isBeingDeleted else { return [] }
-        let observed: [String] = services(endingWith: entry, replacement: replacement, departures, engine)
+        let observed: [Dependent] = services(listing: entry, othersMax: othersMax, engine)
         guard engine.isServing(entry) else { return observed }
-        let siblings: [PodEntry] = pod.owner.flatMap { engine.table.podsByOwner[$0] } ?? []
-        var titles: [String] = []
-        if replacement == nil, pod.isLongRunning,
-            !Self.isServed(LabelSelector([]), by: siblings, except: entry, departures, engine)
-        {
-            titles.append(pod.workloadTitle)
+        var families: [[PodEntry]] = []
+        for owner in owners { families.append(engine.table.podsByOwner[owner] ?? []) }
+        var dependents: [Dependent] = []
+        if pod.isLongRunning {
+            let all = LabelSelector([])
+            let others: [PodEntry] = engine.serving(families.joined(), all, beside: entry, countMax: othersMax)
+            dependents.append(
+                Dependent(title: pod.workloadTitle, others: others.map(\.description.name), selector: all))
         }
-        for (title, selector) in groups(of: pod, in: engine) where replacement.map(selector.accepts) != true {
+        for (title, selector) in groups(of: pod, in: engine) {
+            var others: [PodEntry] = engine.serving(families.joined(), selector, beside: entry, countMax: othersMax)
             // A sibling usually spares the search through all pods.
-            if Self.isServed(selector, by: siblings, except: entry, departures, engine) { continue }
-            if !Self.isServed(selector, by: engine.pods.values, except: entry, departures, engine) {
-                titles.append(title)
+            if others.allSatisfy(\.description.mobility.isDetached) {
+                let countMax: Int = min(othersMax, Self.foreignPodsMax)
+                others = engine.serving(engine.pods.values, selector, beside: entry, countMax: countMax)
             }
+            dependents.append(Dependent(title: title, others: others.map(\.description.name), selector: selector))
         }
-        return titles + observed.filter { !titles.contains($0) }
+        return dependents + observed
     }
 
-    /// Says why the pod may be the last endpoint of a Service that ``caused(byRemoving:replacement:after:in:)`` misses.
+    /// The title of something that has no ready pod without this one; nil if there is nothing.
+    ///
+    /// - Parameter replacement: The labels of one that is ready before the pod leaves; nil if there is none.
+    mutating func first(
+        byRemoving pod: PodDescription, replacement: Labels?, in engine: borrowing SchedulerEngine
+    ) -> String? {
+        dependents(of: pod, owners: pod.owner.map { [$0] } ?? [], othersMax: 1, in: engine)
+            .first { $0.others.isEmpty && !$0.isServed(by: replacement) }?.title
+    }
+
+    /// Says why the pod may be the last endpoint of a Service that is not among its dependents.
     mutating func doubt(about pod: PodDescription, in engine: borrowing SchedulerEngine) -> KeptNode.Cause? {
         guard engine.endpoints == nil else { return nil }
         let services: [String: [String: Labels]] = engine.interPod.services
@@ -59,30 +92,25 @@ struct Outages {
         return KeptNode.Cause(.lastEndpoint, pod: pod.name, text)
     }
 
-    /// The Services whose slices list no other endpoint that stays. Only a selector shows that a replacement will follow.
+    /// The Services whose slices list the pod, except those with an endpoint outside of the cluster's pods.
     private mutating func services(
-        endingWith leaving: PodEntry, replacement: Labels?, _ departures: Departures,
-        _ engine: borrowing SchedulerEngine
-    ) -> [String] {
+        listing entry: PodEntry, othersMax: Int, _ engine: borrowing SchedulerEngine
+    ) -> [Dependent] {
         guard let endpoints = engine.endpoints else { return [] }
-        var titles: [String] = []
-        services: for service in endpoints.services(of: leaving.description) {
-            let selector: Labels = engine.interPod.services[service.namespace]?[service.name] ?? [:]
-            func selects(_ labels: Labels?) -> Bool {
-                !selector.isEmpty && labels.map(LabelSelector(matching: selector).accepts) == true
-            }
-            if selects(replacement) { continue }
-            if !selector.isEmpty, !engine.isServing(leaving) { continue }
+        var dependents: [Dependent] = []
+        services: for service in endpoints.services(of: entry.description) {
+            var others: [PodName] = []
             for target in endpoints.targets(of: service) {
                 guard let pods = pods(at: target, engine) else { continue services }
-                if pods.contains(where: { $0 === leaving }) { continue }
-                for pod in pods where engine.isServing(pod) {
-                    if departures[pod.description.uid].map(selects) ?? true { continue services }
-                }
+                if pods.contains(where: { $0 === entry }) { continue }
+                for pod in pods where engine.isServing(pod) { others.append(pod.description.name) }
+                if others.count >= othersMax { break }
             }
-            titles.append("Service \(service)")
+            let labels: Labels = engine.interPod.services[service.namespace]?[service.name] ?? [:]
+            let selector: LabelSelector? = labels.isEmpty ? nil : LabelSelector(matching: labels)
+            dependents.append(Dependent(title: "Service \(service)", others: others, selector: selector))
         }
-        return titles.sorted()
+        return dependents.sorted { $0.title < $1.title }
     }
 
     /// Returns nil for an address outside of the cluster's pods.
@@ -100,19 +128,8 @@ struct Outages {
         }
     }
 
-    private static func isServed(
-        _ selector: LabelSelector, by pods: some Sequence<PodEntry>, except leaving: PodEntry, _ departures: Departures,
-        _ engine: borrowing SchedulerEngine
-    ) -> Bool {
-        let namespace: String = leaving.description.name.namespace
-        for pod in pods where pod !== leaving && pod.description.name.namespace == namespace {
-            let labels: Labels? = departures[pod.description.uid] ?? .some(pod.description.labels)
-            if let labels, selector.accepts(labels), engine.isServing(pod) { return true }
-        }
-        return false
-    }
-
-    private mutating func groups(of pod: PodDescription, in engine: borrowing SchedulerEngine) -> [Group] {
+    /// The Services and budgets that select a pod.
+    mutating func groups(of pod: PodDescription, in engine: borrowing SchedulerEngine) -> [Group] {
         let namespace: String = pod.name.namespace
         let key: Key = Key(namespace: namespace, labels: pod.labels)
         if let groups = known[key] { return groups }
@@ -130,43 +147,17 @@ struct Outages {
 }
 
 extension SchedulerEngine {
-    /// See ``Outages``.
-    public func outages(byRemoving pod: PodDescription, replacement: Labels?, after departures: Departures) -> [String]
-    {
-        var outages: Outages = Outages()
-        return outages.caused(byRemoving: pod, replacement: replacement, after: departures, in: self)
-    }
-
-    /// Whether a budget that allows no disruption keeps a pod in spite of a surge. The extra pod satisfies it only if it
-    /// selects that pod, and the surge causes no outage.
-    public func isKeptByBudget(_ pod: PodDescription, replacement: Labels) -> Bool {
-        let exhausted: [DisruptionBudget] = budgets.values.filter { $0.disruptionsAllowed <= 0 && $0.selects(pod) }
-        guard exhausted.allSatisfy({ $0.selects(replacement) }) else { return true }
-        return !exhausted.isEmpty && !outages(byRemoving: pod, replacement: replacement, after: [:]).isEmpty
-    }
-
-    /// The first outage that a move would cause without the user's consent, after the moves that have begun.
-    public func unacceptedOutage(by move: PodMove, replacement: Labels?, _ conditions: MoveConditions) -> String? {
-        guard let pod = activePod(of: move)?.description else { return nil }
-        return unacceptedOutage(byRemoving: pod, replacement: replacement, after: departures(conditions), conditions)
-    }
-
-    func unacceptedOutage(
-        byRemoving pod: PodDescription, replacement: Labels?, after departures: Departures, _ conditions: MoveConditions
-    ) -> String? {
-        conditions.options.unaccepted(
-            of: outages(byRemoving: pod, replacement: replacement, after: departures),
-            isSingle: pod.owner.flatMap { table.podsByOwner[$0] }?.count { !$0.description.isBeingDeleted } == 1)
-    }
-
-    /// The pods whose moves have begun, although they may still look ready.
-    public func departures(_ conditions: MoveConditions) -> Departures {
-        var departures: Departures = conditions.departures
-        for place in reservations.places.values where departures[place.move.uid] == nil {
-            guard let pod = activePod(of: place.move)?.description else { continue }
-            let labels: Labels? = place.move.surges ? pod.replacementLabels(conditions.owners[place.owner]) : nil
-            departures.updateValue(labels, forKey: pod.uid)
+    /// Those of `pods` that serve beside a pod, in its namespace.
+    fileprivate func serving(
+        _ pods: some Sequence<PodEntry>, _ selector: LabelSelector, beside pod: PodEntry, countMax: Int
+    ) -> [PodEntry] {
+        let namespace: String = pod.description.name.namespace
+        var found: [PodEntry] = []
+        for other in pods where other !== pod && other.description.name.namespace == namespace {
+            guard selector.accepts(other.description.labels), isServing(other) else { continue }
+            found.append(other)
+            if found.count == countMax { break }
         }
-        return departures
+        return found
     }
 }

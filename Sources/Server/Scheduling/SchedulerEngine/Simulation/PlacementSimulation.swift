@@ -134,8 +134,7 @@ public struct PlacementSimulation: ~Copyable {
         return currentOutcomes
     }
 
-    /// Plans moves that make room for the pods that ``run()`` has not placed, and that free nodes. The copy of the
-    /// cluster is then as it would be after these moves.
+    /// Plans moves. The copy of the cluster is then as it would be after them.
     ///
     /// - Parameter prices: By the name of the node. If all nodes in use have one, the plan minimizes their sum.
     /// - Returns: Also the new outcome of each pod that looked for a node.
@@ -148,11 +147,6 @@ public struct PlacementSimulation: ~Copyable {
             successor: successor)
         planner.run()
         swap(&engine, &planner.engine)
-        for name in order where outcomes[name]?.node == nil {
-            guard let node = engine.pods[name]?.nodeName else { continue }
-            outcomes[name]?.node = node
-            outcomes[name]?.message = ""
-        }
         return (planner.plan, currentOutcomes)
     }
 

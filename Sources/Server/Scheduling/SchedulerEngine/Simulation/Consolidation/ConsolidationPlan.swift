@@ -1,31 +1,48 @@
-/// The eviction of a pod, and the node for its replacement.
+/// A pod that leaves its node.
 public struct PodMove: Equatable, Sendable {
     public var pod: PodName
     public var uid: String
     public var from: String
-    /// Empty if the move leaves the choice to the cluster's scheduler.
+    /// A forecast, since the cluster's scheduler places the replacement. Empty if there is none.
     public var to: String
-    /// The waiting pod that gets the room on ``from``.
-    public var makesRoomFor: PodName?
     /// The kind of imbalance that it reduces.
     public var balances: Imbalance.Reason?
     /// Whether the replacement starts before the pod is removed.
     public var surges = false
     /// Whether the target had no workload when the plan was made.
     public var opensNode = false
-    /// Whether the pod leaves a node that is being drained.
-    public var isDrain = false
 
-    public var hasTarget: Bool { !to.isEmpty }
     /// Whether its purpose is that ``from`` has no workload.
-    public var freesSource: Bool { makesRoomFor == nil && balances == nil }
+    public var freesSource: Bool { balances == nil }
 
-    public init(pod: PodName, uid: String, from: String, to: String, makesRoomFor: PodName? = nil) {
+    public init(pod: PodName, uid: String, from: String, to: String) {
         self.pod = pod
         self.uid = uid
         self.from = from
         self.to = to
-        self.makesRoomFor = makesRoomFor
+    }
+}
+
+/// A surge that balances, and whose replacement has got a node.
+public struct PlacedMove: Equatable, Sendable {
+    /// Its target is that node.
+    public var move: PodMove
+    public var replacement: PodName
+    /// UID of the ReplicaSet.
+    public var owner: String
+
+    public init(_ move: PodMove, replacement: PodName, owner: String) {
+        self.move = move
+        self.replacement = replacement
+        self.owner = owner
+    }
+
+    /// Turns the cluster into what it would be without the surge.
+    public func undo(in cluster: inout ClusterContents) {
+        cluster.pods.removeAll { $0.name == replacement }
+        guard let index = cluster.pods.firstIndex(where: { $0.name == move.pod }) else { return }
+        cluster.pods[index].owner = owner
+        cluster.pods[index].isReplica = true
     }
 }
 
@@ -35,16 +52,10 @@ public struct ConsolidationLimits: Equatable, Sendable {
     public var evictionsPerNodeMax: Int
     /// UIDs of controllers whose pods stay, because a move has failed.
     public var sparedOwners: Set<String> = []
-    /// UIDs of the only pods that may move; nil for all.
-    public var movablePods: Set<String>?
-    /// UIDs of the only pods that may move without a surge; nil for all.
-    public var evictablePods: Set<String>?
-    /// Whether the scheduler keeps the target of an evicted pod for its replacement. A command has no such control.
-    public var reservesTargets: Bool = true
-    /// Whether the cluster's scheduler has the plan's strategy. Otherwise it is assumed to have Kubernetes' default scores.
-    public var sharesStrategy: Bool = false
     /// If there are any, the plan moves pods off these nodes, and does nothing else.
     public var drainedNodes: Set<String> = []
+    /// If there is one, the plan only judges it. It has a kept node if the move does not help.
+    public var placed: PlacedMove?
     public var options = PlanOptions()
 
     public init(evictionsMax: Int? = nil, evictionsPerNodeMax: Int? = nil) {
@@ -53,7 +64,7 @@ public struct ConsolidationLimits: Equatable, Sendable {
     }
 }
 
-/// The moves that make room for waiting pods and free nodes.
+/// The moves that free, drain or balance nodes.
 public struct ConsolidationPlan: Equatable, Sendable {
     /// In the order of execution. The moves from one node are adjacent, and no pod moves twice.
     public var moves: [PodMove] = []

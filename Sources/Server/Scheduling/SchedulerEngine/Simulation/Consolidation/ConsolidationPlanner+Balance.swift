@@ -69,7 +69,10 @@ extension ConsolidationPlanner {
             guard let (pod, node) = sources.first(where: { failed[$0.pod.number] == nil }) else {
                 return sources.first.flatMap { failed[$0.pod.number] } ?? .init(.skew, "no pod can leave")
             }
-            failed[pod.number] = obstacle(toMoving: pod, from: node) ?? move(pod, from: node, for: goal, below: needed)
+            // The scheduler must obey a required constraint, so an eviction is certain to help.
+            let cause: KeptNode.Cause? =
+                obstacle(toMoving: pod, from: node) ?? (goal.isRequired ? nil : finality(of: pod))
+            failed[pod.number] = cause ?? move(pod, from: node, for: goal, below: needed)
             commit(balancing: goal.reason)
         }
         return nil
@@ -152,7 +155,8 @@ extension ConsolidationPlanner {
         var worthwhile: Int = 0
         while case let before = overload(of: node), before > 0 {
             guard let pod = bestRelief(of: node, except: failed) else { break }
-            if let obstacle = obstacle(toMoving: pod, from: node) ?? rest(of: pod) ?? move(pod, off: node) {
+            let reason: KeptNode.Cause? = obstacle(toMoving: pod, from: node) ?? rest(of: pod) ?? finality(of: pod)
+            if let obstacle = reason ?? move(pod, off: node) {
                 failed.insert(pod.number)
                 cause = cause ?? obstacle
             } else if before - overload(of: node) >= Self.reliefMin {
@@ -181,15 +185,14 @@ extension ConsolidationPlanner {
             .min { ($0.left, $0.size, $0.pod.number) < ($1.left, $1.size, $1.pod.number) }?.pod
     }
 
-    /// A surge marks its replacement. After an eviction, any young pod may be one.
+    /// A move that balances marks its replacement.
     private func rest(of entry: PodEntry) -> KeptNode.Cause? {
         let pod: PodDescription = entry.description
         if trial.startUp.pods.contains(entry.number) {
             return .init(.minAge, pod: pod.name, "is younger than five minutes")
         }
         guard pod.createdAtSeconds > facts.nowSeconds - Self.restSeconds else { return nil }
-        if pod.replaces != nil { return .init(.minAge, pod: pod.name, "was moved less than an hour ago") }
-        return facts.surges(pod) ? nil : .init(.minAge, pod: pod.name, "cannot surge, and is less than an hour old")
+        return pod.replaces == nil ? nil : .init(.minAge, pod: pod.name, "was moved less than an hour ago")
     }
 
     private mutating func move(_ pod: PodEntry, off node: Int) -> KeptNode.Cause? {
@@ -200,6 +203,32 @@ extension ConsolidationPlanner {
     }
 
     // MARK: Both
+
+    /// Keeps the move's source unless the move helps, and its target passes the rules of a plan.
+    mutating func judge(_ move: PodMove) {
+        var cause: KeptNode.Cause? = .init(.skew, "the spread of its workload would not improve")
+        defer { plan.keptNodes = cause.map { [KeptNode(name: move.from, cause: $0)] } ?? [] }
+        guard let pod = engine.pods[move.pod], case .placed(let source) = pod.state,
+            let target = engine.table.indexByName[move.to]
+        else { return }
+        trial.lift(pod, in: &engine)
+        var helps: Bool = move.balances == .usage
+        for goal in spreadGoals.goals(of: pod.podClass, in: &engine) {
+            var additions: SpreadGoal.Additions = goal.additions(in: &engine)
+            let before: Int = additions.movesNeeded(withPodOn: source)
+            if additions.movesNeeded(withPodOn: target) < before { helps = true }
+        }
+        guard helps else { return }
+        let found: Candidates = candidates(for: pod, among: [target], except: [source])
+        cause = found.nodes.isEmpty ? found.cause ?? .init(.noRoom, "that node does not accept the pod") : nil
+    }
+
+    /// The scheduler may choose a node that does not help, and only a surge can be undone then.
+    private func finality(of pod: PodEntry) -> KeptNode.Cause? {
+        guard !facts.surges(pod.description) else { return nil }
+        return .init(
+            .noSurge, pod: pod.description.name, "cannot surge, so a move that does not help could not be undone")
+    }
 
     private func obstacle(toMoving pod: PodEntry, from node: Int) -> KeptNode.Cause? {
         if let cause = ownAnchor(ofNode: node) ?? anchors.causes(of: pod).first { return cause }

@@ -1,59 +1,10 @@
-// Making room on one node by moving some of its pods: for a waiting pod, or for a pod of a node that is being emptied.
+// Making room on one node for a pod of a node that is being emptied, by changing the targets of earlier moves.
 
 extension ConsolidationPlanner {
     /// Largest number of nodes on which making room is tried for one pod.
     private static let attemptsMax = 4
     /// Those nodes are the best of at most so many on which room can be made.
     private static let optionsMax: Int = 32
-    /// After this number of classes of waiting pods got no room, no other is tried.
-    private static let hopelessClassesMax = 32
-
-    /// Moves running pods so that waiting pods fit, the most important first.
-    mutating func makeRoomForWaitingPods() {
-        let waiting: [PodEntry] = engine.queue.waitingClasses.flatMap(\.waiting).filter {
-            !$0.description.needsExtenders && $0.description.mobility.anchor != .podGroup
-        }.sorted {
-            ($1.description.priority, $0.description.createdAtSeconds, $0.number)
-                < ($0.description.priority, $1.description.createdAtSeconds, $1.number)
-        }
-        for pod in waiting where !hopeless.contains(ObjectIdentifier(pod.podClass)) {
-            guard evictionsLeft > 0, hopeless.count < Self.hopelessClassesMax else { break }
-            if !makeRoom(forWaiting: pod) { hopeless.insert(ObjectIdentifier(pod.podClass)) }
-        }
-    }
-
-    private mutating func makeRoom(forWaiting pod: PodEntry) -> Bool {
-        updateTargets()
-        let inUse: Set<Int> = Set(targets)
-        // An empty node is a better outcome than a pod that waits.
-        targets = engine.table.nodes.indices.filter { acceptsMoves($0) }
-        for node in targets { isPreferred[node] = inUse.contains(node) }
-        let cache: ClassCache = engine.evaluate(pod.podClass)
-        var fits: [ResourceAmounts: [Int]] = [:]
-        var candidates: [(node: Int, pods: [PodEntry])] = []
-        for node in inUse.sorted() where cache.isResolvable(node) && ownAnchor(ofNode: node) == nil {
-            var movable: [PodEntry] = []
-            for other in tenants(of: node) where other.description.priority <= pod.description.priority {
-                guard moveIndex[other.number] == nil, anchors.causes(of: other).isEmpty,
-                    hasRoom(other, except: node, &fits)
-                else {
-                    continue
-                }
-                movable.append(other)
-            }
-            candidates.append((node, movable))
-        }
-        let evictionsMax: Int = min(evictionsLeft, limits.evictionsPerNodeMax)
-        // Earlier moves may have left room, or all that was needed.
-        let node: Int? =
-            target(for: pod, except: [], by: .tightestFit)
-            ?? makeRoom(for: pod, among: candidates, leaving: nil, evictionsMax: evictionsMax)
-        guard let node else { return false }
-        commit(makingRoomFor: pod.description.name)
-        engine.detach(pod)
-        trial.place(pod, on: node, in: &engine)
-        return true
-    }
 
     /// The pods that the plan has moved, and for which another target has the resources.
     func findLooseGuests() -> [(node: Int, pods: [PodEntry])] {
@@ -81,7 +32,7 @@ extension ConsolidationPlanner {
         let candidates: [(node: Int, pods: [PodEntry])] = looseGuests.filter {
             $0.node != source && allowed.contains($0.node)
         }
-        let node: Int? = makeRoom(for: pod, among: candidates, leaving: source, evictionsMax: .max)
+        let node: Int? = makeRoom(for: pod, among: candidates, leaving: source)
         if node == nil { hopeless.insert(ObjectIdentifier(pod.podClass)) }
         return node
     }
@@ -105,15 +56,13 @@ extension ConsolidationPlanner {
     ///
     /// - Parameter source: A node that gets none of them.
     private mutating func makeRoom(
-        for pod: PodEntry, among candidates: [(node: Int, pods: [PodEntry])], leaving source: Int?, evictionsMax: Int
+        for pod: PodEntry, among candidates: [(node: Int, pods: [PodEntry])], leaving source: Int
     ) -> Int? {
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var options: [(node: Int, pods: [PodEntry])] = []
         for (node, pods) in candidates {
             let present: [PodEntry] = pods.filter { if case .placed(node) = $0.state { true } else { false } }
-            guard !present.isEmpty, let leaving = fewest(of: present, toLeave: node, for: pod, cache),
-                leaving.count <= evictionsMax
-            else {
+            guard !present.isEmpty, let leaving = fewest(of: present, toLeave: node, for: pod, cache) else {
                 continue
             }
             options.append((node, leaving))
@@ -124,7 +73,7 @@ extension ConsolidationPlanner {
         options.sort { ($0.pods.count, $0.node) < ($1.pods.count, $1.node) }
         for (node, pods) in options.prefix(Self.attemptsMax) {
             let start: Int = trial.steps.count
-            if moveAway(pods, except: [node, source ?? node]), isFeasible(node, for: pod) { return node }
+            if moveAway(pods, except: [node, source]), isFeasible(node, for: pod) { return node }
             trial.undo(to: start, in: &engine)
         }
         return nil

@@ -20,7 +20,6 @@ extension ConsolidationPlanner {
         guard cache.devices?.failure == nil, engine.narrow(pod.podClass, cache) else { return Candidates(nodes: []) }
         let feasible: Column<UInt8> = cache.feasible
         var found = Candidates(nodes: nodes.filter { feasible[$0] != 0 && !excluded.contains($0) })
-        // The scheduler places a waiting pod wherever it fits.
         guard let origin = trial.origin(of: pod) else { return found }
         guard !acceptsAnyTarget else {
             keepToTemplate(of: pod, &found)
@@ -32,7 +31,6 @@ extension ConsolidationPlanner {
         keepBelowUsageLimit(pod, &found)
         keepSoftRules(of: pod, from: origin, cache, &found)
         keepSpread(of: pod, from: origin, &found)
-        keepToScheduler(pod, cache, &found)
         return found
     }
 

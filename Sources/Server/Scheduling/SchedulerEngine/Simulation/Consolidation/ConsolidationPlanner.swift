@@ -1,7 +1,7 @@
-/// Plans the moves that make room for waiting pods and free nodes, drain nodes, or balance them.
+/// Plans the moves that free nodes, drain them, or balance them.
 ///
 /// Tries to empty the nodes one after the other, the cheapest first, until none can be emptied. So a second plan for the
-/// resulting cluster has no moves, unless rules about zones, devices or waiting pods fix a target. Every move passes the scheduler's filters, and the strategy chooses its target. A pod
+/// resulting cluster has no moves, unless rules about zones or devices fix a target. Every move passes the scheduler's filters, and the strategy chooses its target. A pod
 /// whose target is emptied later gets another target, and is still evicted once.
 struct ConsolidationPlanner: ~Copyable {
     var engine: SchedulerEngine
@@ -51,8 +51,10 @@ struct ConsolidationPlanner: ~Copyable {
     ///   - prices: By the name of the node.
     init(
         _ engine: consuming SchedulerEngine, limits: ConsolidationLimits, prices: [String: Double],
-        facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription
+        facts given: PlanFacts, successor: @escaping (PodDescription) -> PodDescription
     ) {
+        var facts: PlanFacts = given
+        facts.balances = limits.options.balances
         if limits.options.assumesRemedies { engine.dropSpreadOverNodes() }
         let nodes: [NodeTable.NodeInfo?] = engine.table.nodes
         wasInUse = nodes.map { $0?.pods.contains { $0.description.keepsNodeInUse } ?? false }
@@ -77,14 +79,13 @@ struct ConsolidationPlanner: ~Copyable {
 
     mutating func run() {
         guard limits.drainedNodes.isEmpty else { return drain() }
-        let before = checkLosses()
-        if !limits.options.balances { makeRoomForWaitingPods() }
+        if let placed = limits.placed { return judge(placed.move) }
+        let before = checkLosses(countingEmptyNodes: true)
         if limits.options.survivesNodeLoss { podsAtRiskMax = podsAtRisk() }
         if limits.options.balances { balance() } else { pack() }
         plan.openedNodes = nodesInUse.filter { !wasInUse[$0] }.compactMap { engine.nodeName(at: $0) }
         plan.risks = risks()
-        (plan.nodeLoss, plan.zoneLoss) =
-            plan.moves.isEmpty ? before : checkLosses()
+        (plan.nodeLoss, plan.zoneLoss) = checkLosses(countingEmptyNodes: limits.options.balances)
         plan.nodeLoss?.survivesBefore = before.node.survives
         plan.zoneLoss?.survivesBefore = before.zone?.survives ?? false
     }
@@ -249,23 +250,20 @@ struct ConsolidationPlanner: ~Copyable {
     }
 
     /// Adds the trial's moves to the plan.
-    mutating func commit(makingRoomFor waiting: PodName? = nil, balancing: Imbalance.Reason? = nil) {
+    mutating func commit(balancing: Imbalance.Reason? = nil) {
         knownRoom = nil
         for step in trial.commit() {
             let pod: PodEntry = step.pod
             guard let from = engine.nodeName(at: step.from), let to = pod.nodeName else { continue }
             // Which devices a pod gets depends on the order of the moves.
-            if waiting != nil || pod.podClass.key.devices != nil { settled.insert(pod.number) }
+            if pod.podClass.key.devices != nil { settled.insert(pod.number) }
             let index: Int = moveIndex[pod.number] ?? plan.moves.count
             if index == plan.moves.count {
                 moveIndex[pod.number] = index
-                plan.moves.append(
-                    PodMove(
-                        pod: pod.description.name, uid: pod.description.uid, from: from, to: to, makesRoomFor: waiting))
+                plan.moves.append(PodMove(pod: pod.description.name, uid: pod.description.uid, from: from, to: to))
             }
             plan.moves[index].to = to
             plan.moves[index].balances = balancing
-            plan.moves[index].isDrain = !limits.drainedNodes.isEmpty
             plan.moves[index].surges = facts.surges(pod.description)
             if case .placed(let target) = pod.state { plan.moves[index].opensNode = !wasInUse[target] }
         }

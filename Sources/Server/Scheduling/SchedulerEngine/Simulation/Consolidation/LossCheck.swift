@@ -11,14 +11,17 @@ public struct LossCheck: Equatable, Sendable {
 }
 
 extension ConsolidationPlanner {
-    /// Unless the plan balances, empty nodes count as removed.
-    mutating func checkLosses() -> (node: LossCheck, zone: LossCheck?) {
+    /// - Parameter countingEmptyNodes: False if they count as removed.
+    mutating func checkLosses(countingEmptyNodes: Bool) -> (node: LossCheck, zone: LossCheck?) {
         let nodes: [Int] = nodesInUse
-        let others: [Int] = limits.options.balances ? Array(engine.table.nodes.indices) : nodes
-        let byNode: LossCheck = worst(of: Dictionary(grouping: nodes) { engine.nodeName(at: $0) ?? "" }, among: others)
+        let others: [Int] = countingEmptyNodes ? Array(engine.table.nodes.indices) : nodes
+        var byNode: LossCheck = worst(of: Dictionary(grouping: nodes) { engine.nodeName(at: $0) ?? "" }, among: others)
+        byNode.countsEmptyNodes = countingEmptyNodes
         guard engine.table.zoneCount > 1 else { return (byNode, nil) }
         let zones = Dictionary(grouping: others) { engine.table.nodes[$0]?.description.zone ?? "" }
-        return (byNode, worst(of: zones.filter { !$0.key.isEmpty }, among: others))
+        var byZone: LossCheck = worst(of: zones.filter { !$0.key.isEmpty }, among: others)
+        byZone.countsEmptyNodes = countingEmptyNodes
+        return (byNode, byZone)
     }
 
     /// The number of pods that the loss of their node would leave pending, if only the nodes in use remain.
@@ -49,7 +52,6 @@ extension ConsolidationPlanner {
             let pending: [PodName] = pendingPods(afterLosing: lost, others: healthy.filter { !lost.contains($0) })
             if pending.count > result.pendingPods.count { result = LossCheck(worst: name, pendingPods: pending) }
         }
-        result.countsEmptyNodes = limits.options.balances
         return result
     }
 

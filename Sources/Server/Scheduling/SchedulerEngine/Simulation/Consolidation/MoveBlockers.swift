@@ -33,21 +33,12 @@ struct MoveBlockers {
 
     /// Why no pod is moved from a node; nil if pods may be.
     func cause(of node: NodeDescription) -> KeptNode.Cause? {
-        guard limits.options.nodes.accepts(node.labels) else {
-            return .init(.outOfScope, "the node does not match the node selector")
-        }
-        if let cause = node.anchor { return cause }
-        return isYoung(node.createdAtSeconds) ? .init(.minAge, "the node is younger than the minimum age") : nil
+        limits.options.obstacle(toEmptying: node, nowSeconds: facts.nowSeconds)
     }
 
     /// Whether evicting a pod leaves its workload without a ready pod.
     func isSingle(_ pod: PodDescription) -> Bool {
         pod.isLongRunning && pod.owner.flatMap { replicas[$0] }?.all == 1
-    }
-
-    private func isYoung(_ createdAtSeconds: Int64) -> Bool {
-        let age: Int64 = limits.options.ageSecondsMin
-        return age > 0 && SaturatingInt(createdAtSeconds) + SaturatingInt(age) > facts.nowSeconds
     }
 
     private func isInScope(_ pod: PodDescription) -> Bool {
@@ -64,12 +55,9 @@ struct MoveBlockers {
             return [.init(.optedOut, pod: pod.name, text, remedy: "remove karpenter.sh/do-not-disrupt")]
         }
         if pod.nodeName == nil { return [.init(.pendingPod, pod: pod.name, "is pending, and will run on this node")] }
-        if engine.hasOpenSurge(pod, facts.owner(of: pod)) {
+        if hasOpenSurge(pod, engine) {
             return [.init(.moving, pod: pod.name, "belongs to a workload with a move in progress")]
         }
-        guard limits.movablePods?.contains(pod.uid) != false,
-            facts.surges(pod) || limits.evictablePods?.contains(pod.uid) != false
-        else { return [.init(.outOfScope, pod: pod.name, "cannot move in the way that was confirmed")] }
         guard isInScope(pod) else { return [.init(.outOfScope, pod: pod.name, "does not match the selectors")] }
         var causes: [KeptNode.Cause] = engine.anchors(
             of: pod, facts.owner(of: pod), options: limits.options, nowSeconds: facts.nowSeconds)
@@ -77,34 +65,42 @@ struct MoveBlockers {
             causes.append(
                 .init(.recentFailure, pod: pod.name, "belongs to a workload that could not be moved recently"))
         }
-        if isYoung(pod.createdAtSeconds) {
+        if limits.options.isYoung(createdAtSeconds: pod.createdAtSeconds, nowSeconds: facts.nowSeconds) {
             causes.append(.init(.minAge, pod: pod.name, "is younger than the minimum age"))
         }
         if !limits.drainedNodes.isEmpty, !limits.options.isExplicitDrain {
             causes += causesOnLeavingNode(of: pod, engine)
         }
-        // The command lets the ReplicaSet surge.
-        if limits.options.isExplicitDrain, pod.extraPodObstacle(facts.owner(of: pod)) == nil,
-            let obstacle = facts.surgeObstacle(to: pod)
+        if limits.drainedNodes.isEmpty, !facts.surges(pod), pod.demand.tolerations.contains(where: \.ignoresClosedNodes)
         {
-            causes.insert(.init(.noSurge, pod: pod.name, "cannot name its node, because \(obstacle)"), at: 0)
+            causes.append(
+                .init(.noSurge, pod: pod.name, "cannot surge, and tolerates every taint, so it may come back"))
         }
         if limits.drainedNodes.isEmpty, let doubt = outages.doubt(about: pod, in: engine) { causes.append(doubt) }
         let replacement: Labels? = facts.labelsOfSurge(for: pod)
         // The extra pod satisfies a budget only if the surge causes no outage.
         if let cause = budgets.obstacle(to: pod),
             budgets.obstacle(to: pod, replacement: replacement) != nil
-                || !outages.caused(byRemoving: pod, replacement: replacement, in: engine).isEmpty
+                || outages.first(byRemoving: pod, replacement: replacement, in: engine) != nil
         {
             causes.append(cause)
         }
         if budgets.releases(unready: pod) { return causes }
         let risks: [KeptNode.Cause] = risksToAvailability(of: pod)
-        guard risks.isEmpty, causes.allSatisfy({ $0.remedy != nil }),
-            let lost = limits.options.unaccepted(
-                of: outages.caused(byRemoving: pod, replacement: replacement, in: engine), isSingle: isSingle(pod))
+        let acceptsDowntime: Bool =
+            limits.options.isExplicitDrain || isSingle(pod) && limits.options.allows(.singleReplicas)
+        guard risks.isEmpty, !acceptsDowntime, causes.allSatisfy({ $0.remedy != nil }),
+            let lost = outages.first(byRemoving: pod, replacement: replacement, in: engine)
         else { return causes + risks }
         return causes + [.init(.lastEndpoint, pod: pod.name, "is the only ready pod of \(lost)")]
+    }
+
+    /// Whether the pod is an extra pod, or its workload has one.
+    private func hasOpenSurge(_ pod: PodDescription, _ engine: borrowing SchedulerEngine) -> Bool {
+        guard let parent = facts.owner(of: pod)?.parent, let extra = engine.table.podsByOwner[parent] else {
+            return pod.isExtra
+        }
+        return extra.contains { $0.description.isExtra && !$0.description.isBeingDeleted }
     }
 
     /// A cordon alone moves only the pods that do not tolerate it, and evicts none before its replacement is ready.
@@ -139,4 +135,9 @@ struct MoveBlockers {
         }
         return causes
     }
+}
+
+extension Toleration {
+    /// Whether it tolerates whatever taint closes a node.
+    fileprivate var ignoresClosedNodes: Bool { tolerates(Taint("", "", .noSchedule)) }
 }

@@ -25,8 +25,6 @@ public struct PlanOptions: Equatable, Sendable {
     /// An operator has named the nodes to drain. As with `kubectl drain`, annotations and local data keep no pod, and
     /// pods that cannot surge are evicted.
     public var isExplicitDrain = false
-    /// The ``Outages`` that the user of a drain has accepted; nil for any, as in the plan that is shown.
-    public var acceptedOutages: Set<String>? = []
     /// Ignores every obstacle that has a remedy. Such a plan is an estimate, and must not be executed.
     public var assumesRemedies = false
 
@@ -37,10 +35,16 @@ public struct PlanOptions: Equatable, Sendable {
 
     public func allows(_ permission: Permission) -> Bool { assumesRemedies || permissions.contains(permission) }
 
-    /// - Parameter isSingle: Whether the pod that causes them is the only replica of its workload.
-    public func unaccepted(of outages: @autoclosure () -> [String], isSingle: Bool) -> String? {
-        guard let acceptedOutages, isExplicitDrain || !isSingle || !allows(.singleReplicas) else { return nil }
-        return outages().first { !acceptedOutages.contains($0) }
+    func isYoung(createdAtSeconds: Int64, nowSeconds: Int64) -> Bool {
+        ageSecondsMin > 0 && SaturatingInt(createdAtSeconds) + SaturatingInt(ageSecondsMin) > nowSeconds
+    }
+
+    /// Why no pod is moved from a node; nil if pods may be.
+    func obstacle(toEmptying node: NodeDescription, nowSeconds: Int64) -> KeptNode.Cause? {
+        guard nodes.accepts(node.labels) else { return .init(.outOfScope, "the node does not match the node selector") }
+        if let cause = node.anchor { return cause }
+        guard isYoung(createdAtSeconds: node.createdAtSeconds, nowSeconds: nowSeconds) else { return nil }
+        return .init(.minAge, "the node is younger than the minimum age")
     }
 }
 
@@ -50,6 +54,8 @@ struct PlanFacts {
     let namespaces: [String: Labels]
     let usage: ClusterUsage
     let nowSeconds: Int64
+    /// A move that balances is kept only if it has helped, so it cannot skew a workload.
+    var balances: Bool = false
 
     init(_ cluster: ClusterContents) {
         owners = cluster.owners
@@ -61,7 +67,8 @@ struct PlanFacts {
     func owner(of pod: PodDescription) -> OwnerDescription? { pod.owner.flatMap { owners[$0] } }
 
     func surgeObstacle(to pod: PodDescription) -> String? {
-        pod.surgeObstacle(owner(of: pod))
+        let owner: OwnerDescription? = owner(of: pod)
+        return pod.surgeObstacle(owner, mayBeSkewed: !balances && owner?.replicas ?? 0 > 1)
     }
 
     /// Whether the pod's replacement starts before the pod is removed.

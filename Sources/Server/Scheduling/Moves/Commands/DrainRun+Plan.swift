@@ -1,0 +1,115 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+// The plan that a drain shows. It states facts about the present cluster, and only its targets are a forecast.
+
+extension DrainRun {
+    mutating func prepare() async throws(APIError) {
+        for node in drain.nodes { try await cluster.set(isCordoned: true, on: node, isDryRun: true) }
+        report.unchecked += try await cluster.unchecked()
+        let present: [CoreV1.Pod] = try await pods()
+        let leaving: [Move] = try await moves(of: present.filter { drain.missingFlag(for: $0) == nil })
+        report.pods = drain.allowsDowntime ? try await entries(evicting: leaving) : try await entries(moving: leaving)
+        if let probation = leaving.map(\.probation).min(), probation < settings.probation, !drain.allowsDowntime {
+            report.shortenedProbation = probation
+        }
+        for pod in present {
+            guard let problem = drain.missingFlag(for: pod) else { continue }
+            report.lacksConsent = true
+            report.pods.append(MoveReport.Pod(pod.described, .stay, problem))
+        }
+        report.downtime = Set(report.pods.flatMap(\.outages)).sorted()
+        await addForecast()
+    }
+
+    /// With `--allow-downtime`, all pods leave at once.
+    private func entries(evicting moves: [Move]) async throws(APIError) -> [MoveReport.Pod] {
+        let names: Set<PodName> = Set(moves.map(\.pod.name))
+        var entries: [MoveReport.Pod] = []
+        for move in moves {
+            var entry = MoveReport.Pod(move.pod, .eviction)
+            entry.outages = try await cluster.dependents(of: move.pod.name).filter { names.isSuperset(of: $0.others) }
+                .map(\.title)
+            entries.append(entry)
+        }
+        return entries
+    }
+
+    private func entries(moving moves: [Move]) async throws(APIError) -> [MoveReport.Pod] {
+        var trial = MoveLoop(cluster, mover: .command)
+        for move in moves { trial.add(move) }
+        let previews: [String: MovePreview] = try await trial.previews()
+        let unreplaced: Set<PodName> = Set(moves.filter { $0.owner == nil }.map(\.pod.name))
+        var entries: [MoveReport.Pod] = []
+        for move in moves {
+            guard let preview = previews[move.uid] else {
+                entries.append(MoveReport.Pod(move.pod, .eviction, "it is terminating already"))
+                continue
+            }
+            var entry: MoveReport.Pod = Self.entry(for: move, preview)
+            entry.outages = preview.outages(without: unreplaced)
+            try await addSwitchovers(to: &entry, preview)
+            entries.append(entry)
+        }
+        return entries
+    }
+
+    private static func entry(for move: Move, _ preview: MovePreview) -> MoveReport.Pod {
+        let gate: Gate = preview.gate
+        let surges: Bool = preview.surgeObstacle == nil
+        if let loss = preview.admission?.loss, !surges {
+            return MoveReport.Pod(
+                move.pod, .stay, "\(Gate.Obstacle.lacks(loss).message); --allow-downtime accepts that")
+        }
+        let ready: Int = gate.siblings.count(where: \.isReady)
+        if gate.pod.isReady, !surges, (1..<gate.provenMin).contains(ready) {
+            let reason = "an eviction would leave \(ready) of \(gate.replicas) pods ready, which may cause downtime"
+            return MoveReport.Pod(move.pod, .stay, reason)
+        }
+        let isDeployment: Bool = move.pod.workloadTitle.hasPrefix("Deployment ")
+        // The extra pod of a surge may satisfy a budget.
+        let refusal: APIError? = preview.refusal.flatMap { surges && $0.isOfDisruptionBudget ? nil : $0 }
+        let notes: [String?] = [
+            isDeployment ? preview.surgeObstacle : nil,
+            preview.admission.flatMap { $0.exceedsQuota ? nil : $0.objection }.map { "in a dry run, \($0)" },
+            refusal.map { "its eviction is refused now: \($0.message)" },
+        ]
+        return MoveReport.Pod(move.pod, surges ? .surge : .eviction, notes.compactMap { $0 }.joined(separator: "; "))
+    }
+
+    /// A cordon can make an operator swap the roles of two pods, and with them the Service that the drain interrupts.
+    private func addSwitchovers(to entry: inout MoveReport.Pod, _ preview: MovePreview) async throws(APIError) {
+        guard entry.method == .eviction, !entry.outages.isEmpty, !entry.outages.contains(entry.workload) else { return }
+        var titles: Set<String> = []
+        for sibling in preview.gate.siblings {
+            titles.formUnion(try await cluster.dependents(of: sibling.name).filter(\.others.isEmpty).map(\.title))
+        }
+        let others: [String] = titles.subtracting(entry.outages + [entry.workload]).sorted()
+        guard !others.isEmpty else { return }
+        entry.outages += others
+        entry.reason += entry.reason.isEmpty ? "" : "; "
+        entry.reason += "after a switchover, \(others.joined(separator: " or ")) is down instead"
+    }
+
+    /// A drain does not depend on it, so a failure is only noted.
+    private mutating func addForecast() async {
+        do throws(APIError) {
+            var limits = ConsolidationLimits()
+            limits.drainedNodes = Set(drain.nodes)
+            limits.options = try PlanOptions(settings.plan.options)
+            limits.options.isExplicitDrain = true
+            limits.options.permissions = [.criticalPods, .emptyDir, .jobs, .singleReplicas]
+            report.plan = try await cluster.plan(limits)
+        } catch { report.unchecked.append("which nodes the replacements get: \(error.message)") }
+        let placeless: [String] = [KeptNode.Reason.noRoom, .topologySpread, .localData, .pinned].map(\.rawValue)
+        for (index, entry) in report.pods.enumerated() where entry.method != .stay {
+            report.pods[index].to = report.plan.moves.first { $0.uid == entry.uid }?.to ?? ""
+            let kept = report.plan.keptNodes.first { $0.pod == "\(entry.name)" && placeless.contains($0.reason) }
+            if let kept { report.pods[index].reason += (entry.reason.isEmpty ? "" : "; ") + kept.message }
+        }
+    }
+}

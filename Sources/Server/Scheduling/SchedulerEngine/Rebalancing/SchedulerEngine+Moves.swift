@@ -1,0 +1,86 @@
+// What the execution of moves reads from an engine. It changes nothing there.
+
+extension SchedulerEngine {
+    /// Whether a pod is ready on a healthy node.
+    func isServing(_ pod: PodEntry) -> Bool {
+        guard pod.description.mobility.isReady, !pod.description.isBeingDeleted, !pod.isVictim,
+            case .placed(let node) = pod.state
+        else { return false }
+        return table.nodes[node]?.description.isHealthy == true
+    }
+
+    public func node(named name: String) -> NodeDescription? {
+        table.indexByName[name].flatMap { table.nodes[$0]?.description }
+    }
+
+    /// The nodes that are not ready, or cannot be reached.
+    public var failedNodes: Set<String> {
+        var names: Set<String> = []
+        for case let info? in table.nodes where !info.description.isHealthy { names.insert(info.description.name) }
+        return names
+    }
+
+    /// The pod of a move; nil if it is gone or terminating.
+    public func pod(of move: PodMove) -> PodDescription? {
+        pod(named: move.pod).flatMap { $0.uid == move.uid && !$0.isBeingDeleted ? $0 : nil }
+    }
+
+    /// - Parameter owners: By UID. They tell which ReplicaSets belong to one Deployment.
+    public func dependents(of name: PodName, owners: [String: OwnerDescription]) -> [Dependent] {
+        guard let pod = pod(named: name) else { return [] }
+        var family: [String] = pod.owner.map { [$0] } ?? []
+        if let parent = pod.isExtra ? pod.owner : pod.owner.flatMap({ owners[$0]?.parent }),
+            pod.workload.kind == "Deployment"
+        {
+            family = [parent] + owners.filter { $0.value.parent == parent }.keys.sorted()
+        }
+        var outages: Outages = Outages()
+        return outages.dependents(of: pod, owners: family, othersMax: .max, in: self)
+    }
+
+    /// The workloads, Services and budgets of some pods, by title, and whether one of these pods serves each.
+    public func availability(of isIncluded: (PodDescription) -> Bool) -> [String: Bool] {
+        var outages: Outages = Outages()
+        var found: [String: Bool] = [:]
+        for entry in pods.values where !entry.description.isBeingDeleted && isIncluded(entry.description) {
+            let pod: PodDescription = entry.description
+            let workloads: [String] = pod.isLongRunning ? [pod.workloadTitle] : []
+            for title in workloads + outages.groups(of: pod, in: self).map(\.title) where found[title] != true {
+                found[title] = isServing(entry)
+            }
+        }
+        return found
+    }
+
+    /// Whether a long-running pod is ready and has not restarted; nil if it is gone or terminating, or its node has failed.
+    public func health(of name: PodName) -> (uid: String, isGood: Bool)? {
+        guard let pod = pods[name]?.description, pod.isLongRunning, !pod.isBeingDeleted,
+            pod.nodeName.flatMap({ node(named: $0) })?.isHealthy == true
+        else { return nil }
+        return (pod.uid, pod.mobility.isReady && !pod.mobility.hasRestarted)
+    }
+
+    /// Why the options, the pod or its node forbid a planned move now; nil if they allow it.
+    public func obstacle(
+        to move: PodMove, _ owner: OwnerDescription?, options: PlanOptions, nowSeconds: Int64
+    ) -> String? {
+        guard let pod = pod(of: move), let source = node(named: move.from) else { return nil }
+        if let cause = anchors(of: pod, owner, options: options, nowSeconds: nowSeconds).first { return cause.message }
+        return source.isLeaving ? nil : source.anchor?.message
+    }
+
+    /// Whether a node has a workload.
+    public func isInUse(nodeNamed name: String) -> Bool { table.indexByName[name].map { isInUse($0) } ?? false }
+
+    /// The selected nodes that have no workload, by name, and whether the options let each be turned off.
+    public func emptyNodes(_ options: PlanOptions, nowSeconds: Int64) -> [String: Bool] {
+        var found: [String: Bool] = [:]
+        for case (let index, let info?) in table.nodes.enumerated() where !isInUse(index) {
+            let node: NodeDescription = info.description
+            guard options.nodes.accepts(node.labels) else { continue }
+            let isProtected: Bool = info.pods.contains { $0.description.mobility.protectedUntilSeconds > nowSeconds }
+            found[node.name] = !isProtected && options.obstacle(toEmptying: node, nowSeconds: nowSeconds) == nil
+        }
+        return found
+    }
+}
