@@ -110,7 +110,6 @@ rules:
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [update, patch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch]}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
-- {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 - {apiGroups: [metrics.k8s.io], resources: [nodes, pods], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
