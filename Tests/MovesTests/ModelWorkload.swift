@@ -104,7 +104,16 @@ final class ModelWorkload {
             perform(try observed(set, now).plan(), now)
             perform(try observed(set, now).report(failure: nil), now)
         }
+        collectGarbage(now)
         return true
+    }
+
+    /// A pod may be given back to a ReplicaSet that a rollout has removed.
+    private func collectGarbage(_ now: Timestamp) {
+        for pod in activePods {
+            guard let owner = pod.metadata.controllerReference, owner.kind == "ReplicaSet" else { continue }
+            if !sets.contains(where: { $0.metadata.uid == owner.uid }) { delete(pod, now) }
+        }
     }
 
     private func observed(_ set: AppsV1.ReplicaSet, _ now: Timestamp) throws -> ObservedReplicaSet<AppsV1.ReplicaSet> {

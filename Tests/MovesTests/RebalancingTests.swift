@@ -26,7 +26,8 @@ struct PolicyTests {
             try await world.run(seconds: 60)
             world.rebalance { $0.maxEvictionsPerHour = 1000 }
             try await world.run(seconds: 2)
-            #expect(try await balance(world, seconds: 900), "seed \(seed): \(world.status.message)")
+            let isBalanced: Bool = try await balance(world, seconds: 900)
+            #expect(isBalanced, "seed \(seed): \(world.status.message)")
             #expect(world.violations == [], "seed \(seed)")
         }
     }
@@ -59,6 +60,18 @@ struct PolicyTests {
             #expect(world.nodesInUse == 2 && world.isClean && world.violations == [], "point \(point)")
             if world.points < crashPoint { return }
         }
+    }
+
+    @Test("keeps its nodes closed for the replacement of a pod that an earlier leader has evicted")
+    func inheritedEviction() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 3, workloads: 1, replicas: 3, surges: false)
+        world.rebalance()
+        #expect(try await world.run(seconds: 30) { $0.evictions == 1 })
+        world.crash()
+        try await world.run(seconds: 4)
+        #expect(!world.markedNodes.tainted.isEmpty)
+        #expect(try await balance(world))
+        #expect(world.evictions == 1)
     }
 
     @Test("loses no last pod if a scale-down comes before or after any write", arguments: [true, false])

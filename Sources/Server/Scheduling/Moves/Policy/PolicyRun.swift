@@ -39,6 +39,7 @@ struct PolicyRun {
     private var moved = MovedPods()
     /// nil once an earlier leader's moves have ended.
     private var leftovers: Leftovers? = Leftovers(of: .policy)
+    private var inherited: InheritedEvictions?
     /// Whether the last write of the status has failed.
     private var isUnpublished: Bool = false
 
@@ -46,6 +47,7 @@ struct PolicyRun {
         self.cluster = cluster
         progress = RebalanceProgress(cluster.policy?.status)
         cordoned = CordonedNodes(cluster)
+        inherited = InheritedEvictions(cluster.policy?.status.rebalance, now: cluster.now)
     }
 
     private var now: Timestamp { cluster.now }
@@ -68,7 +70,10 @@ struct PolicyRun {
         let hasChanged: Bool = progress.follow(RebalanceRequest(cluster.policy), owners: owners, now: now)
         if hasChanged || progress.failures.pause != nil { rebalancing?.cancel() }
         if progress.hold != nil { rebalancing?.beginNoMore() }
-        if progress.request.mode != .apply { moved = MovedPods() }
+        if progress.request.mode != .apply {
+            moved = MovedPods()
+            inherited = nil
+        }
         await noting { run throws(APIError) in try await run.endLeftovers() }
         if owners != nil, leftovers == nil {
             await noting { run throws(APIError) in try await run.advance() }
@@ -95,6 +100,9 @@ struct PolicyRun {
     }
 
     private mutating func endLeftovers() async throws(APIError) {
+        if var evictions = inherited {
+            inherited = try await evictions.step(reader: cluster.reader, now: now) ? nil : evictions
+        }
         guard var current = leftovers else { return }
         leftovers = try await current.step(in: cluster, reader: cluster.reader) ? nil : current
     }
@@ -123,7 +131,8 @@ struct PolicyRun {
 
     private mutating func planIfDue() async throws(APIError) {
         let began: Timestamp = now
-        guard rebalancing == nil, let basis = progress.duePlan(changes: cluster.changes, now: began) else { return }
+        guard rebalancing == nil, inherited == nil, let basis = progress.duePlan(changes: cluster.changes, now: began)
+        else { return }
         var plan: RebalanceProgress.Plan?
         defer { progress.adopt(plan, began: began, now: now) }
         let made: RebalanceProgress.Plan = try await makePlan(basis)
@@ -162,6 +171,7 @@ struct PolicyRun {
 
     /// New moves take effect only if the status can be written, and the request is unchanged.
     private mutating func closeAndBegin() async throws(APIError) {
+        guard inherited == nil else { return }
         closed.adopt(in: cluster)
         let wanted: Set<String> = rebalancing?.closedNodes ?? []
         guard try await closed.set(wanted, in: cluster) else { return }

@@ -1,0 +1,35 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// The evictions of an earlier leader whose replacements have no node yet. That leader's nodes stay closed for them.
+struct InheritedEvictions {
+    /// Time for a controller to create a replacement, and for the scheduler to place it.
+    private static let placementMax: Duration = .seconds(5)
+    /// How long a pod is awaited after its grace period.
+    private static let overdueMax: Duration = .seconds(30)
+
+    private let moves: [PodMove]
+    private var awaitedUntil: Timestamp
+
+    /// Returns nil if there are none.
+    init?(_ status: MartletSchedulingV1.RebalanceStatus?, now: Timestamp) {
+        moves = (status?.moves ?? []).filter { $0.phase == EvictionFirst.phase }.map { PodMove($0) }
+        awaitedUntil = now + Self.placementMax
+        if moves.isEmpty { return nil }
+    }
+
+    /// Returns whether the replacements have had their time. A StatefulSet creates one only when the old pod is gone.
+    mutating func step(reader: any APIClient, now: Timestamp) async throws(APIError) -> Bool {
+        for move in moves {
+            guard let pod = try await reader.pod(named: move.pod), pod.metadata.uid == move.uid,
+                let due = pod.metadata.deletionTimestamp, now - due <= Self.overdueMax
+            else { continue }
+            awaitedUntil = now + Self.placementMax
+        }
+        return now >= awaitedUntil
+    }
+}
