@@ -235,6 +235,19 @@ struct DrainTests {
         #expect(drain.hasSucceeded)
     }
 
+    @Test("reports the downtime of a pod that an operator removes after a refusal", arguments: [false, true])
+    func removedByOperator(allowsDowntime: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        let broker = try await world.add(ModelWorkload("broker", allowsSurge: false), on: ["n0"])
+        broker.refusal = 403
+        let drain: ModelCommand = world.drain("n0", allowsDowntime: allowsDowntime)
+        try await world.run(seconds: 5)
+        broker.hasFullQuota = true
+        broker.remove(pod: broker.pods[0].metadata.name)
+        try await world.run(seconds: 5)
+        #expect(drain.hasSucceeded && drain.result?.downtime == [broker.title])
+    }
+
     @Test("evicts the only pods of two workloads one after the other if they share a Service")
     func sharedService() async throws {
         let world = try RebalancingWorld(nodes: 2)

@@ -44,6 +44,13 @@ struct GateTests {
         #expect(obstacle(pod("third", .unschedulable("no room"), isNew: true), isSettling: true) == nil)
     }
 
+    @Test("keeps a pod whose replacement could not attach a volume that another pod holds")
+    func sharedClaim() {
+        var gate: Gate = gate(replicas: 2, [pod("second")])
+        gate.sharedClaim = "data"
+        #expect(gate.obstacle == .sharesClaim("data"))
+    }
+
     @Test("does not wait for the pods of a scale-up")
     func scaleUp() {
         var gate: Gate = gate(replicas: 2, [pod("second"), pod("more", .starting, isNew: true)])

@@ -65,6 +65,10 @@ extension DrainRun {
             return MoveReport.Pod(
                 move.pod, .stay, "\(Gate.Obstacle.lacks(loss).message); --allow-downtime accepts that")
         }
+        if let claim = gate.sharedClaim, gate.pod.isReady, gate.siblings.contains(where: \.isReady) {
+            let reason: String = Gate.Obstacle.sharesClaim(claim).message
+            return MoveReport.Pod(move.pod, .stay, "\(reason); --allow-downtime accepts that")
+        }
         let ready: Int = gate.siblings.count(where: \.isReady)
         if gate.pod.isReady, !surges, (1..<gate.provenMin).contains(ready) {
             let reason = "an eviction would leave \(ready) of \(gate.replicas) pods ready, which may cause downtime"

@@ -87,7 +87,8 @@ struct DrainRun: CommandRun {
         cluster.sayWaits(of: loop.running + direct, remedy: "; --allow-downtime evicts it anyway")
         report.explain(loop.running + direct)
         guard await refresh() else { return false }
-        return report.pods.allSatisfy { $0.hasLeft || !$0.isConfirmed } && loop.running.allSatisfy(\.hasLeft)
+        return report.pods.allSatisfy { $0.hasLeft || !$0.isConfirmed } && direct.isEmpty
+            && loop.running.allSatisfy(\.hasLeft)
     }
 
     mutating func stop(because reason: String) {
@@ -104,21 +105,21 @@ struct DrainRun: CommandRun {
 
     /// Evicts or deletes pods as `kubectl drain` does.
     private mutating func evictDirectly() async -> [MoveEvent] {
-        var events: [MoveEvent] = []
-        for (index, move) in direct.enumerated() where cluster.now >= move.retryAt {
+        for (index, move) in direct.enumerated() where !move.hasLeft && cluster.now >= move.retryAt {
             do throws(APIError) {
                 let served: [Dependent] = try await cluster.dependents(of: move.pod.name)
+                // Nothing depends on a pod that an operator has removed since the last refusal.
+                if !served.isEmpty { direct[index].servedAtRequest = served }
                 try await remove(move.planned)
                 direct[index].hasLeft = true
-                events.append(.evicted(move, served))
             } catch {
                 direct[index].hasLeft = error.isNotFound
                 direct[index].wait = Move.Wait(refusal: error)
                 direct[index].retryAt = cluster.now + Self.retryInterval
             }
         }
-        direct.removeAll(where: \.hasLeft)
-        return events
+        defer { direct.removeAll(where: \.hasLeft) }
+        return direct.filter(\.hasLeft).map { .evicted($0, $0.servedAtRequest ?? []) }
     }
 
     private func remove(_ move: PodMove) async throws(APIError) {
@@ -137,7 +138,7 @@ struct DrainRun: CommandRun {
             return false
         }
         var unknown: [String: CoreV1.Pod] = Dictionary(present.map { ($0.metadata.uid, $0) }) { first, _ in first }
-        direct.removeAll { unknown[$0.uid] == nil }
+        for index in direct.indices where unknown[direct[index].uid] == nil { direct[index].hasLeft = true }
         for (index, entry) in report.pods.enumerated() {
             let pod: CoreV1.Pod? = unknown.removeValue(forKey: entry.uid)
             report.pods[index].hasLeft = pod == nil

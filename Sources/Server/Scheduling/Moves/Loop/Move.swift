@@ -52,6 +52,8 @@ struct Move: Sendable {
     /// Since when it has been waiting for its turn, or for its replacement.
     var since: Timestamp
     var wait: Wait?
+    /// What it served when its eviction was last requested. After a refusal, an operator may remove it.
+    var servedAtRequest: [Dependent]?
     /// No refused request is repeated earlier.
     var retryAt: Timestamp = .zero
     var isDetached: Bool = false

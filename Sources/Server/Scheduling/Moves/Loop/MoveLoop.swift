@@ -123,6 +123,9 @@ struct MoveLoop {
     /// Adds what depends on the pod, and reads the pods of other workloads that an eviction would rely on.
     mutating func addDependents(to gate: inout Gate, of move: Move) async throws(APIError) {
         gate.dependents = try await cluster.dependents(of: move.pod.name)
+        if !move.pod.mobility.singleNodeClaims.isEmpty {
+            gate.sharedClaim = try await cluster.ask { $0.sharedClaim(of: move.pod) }
+        }
         let now: Timestamp = now
         for dependent in gate.dependents {
             let known: [PodState] = gate.siblings + gate.foreignPods
@@ -151,6 +154,7 @@ struct MoveLoop {
             var isOver: Bool = false
             defer { moves[move.uid] = isOver ? nil : move }
             guard let pod = state.pod(of: move), !move.hasLeft else {
+                if !move.hasLeft, let served = move.servedAtRequest { events.append(.evicted(move, served)) }
                 move.hasLeft = true
                 isOver = try await follow(&move, state)
                 continue
@@ -317,6 +321,7 @@ struct MoveLoop {
         let earlier: Set<String> = Set((workloads[move.workload]?.pods ?? []).map(\.metadata.uid))
         if !move.isDetached { move.earlierPods = earlier }
         if let error = try await refusal(of: move, isDryRun: false) {
+            move.servedAtRequest = gate.dependents
             // Without a response, the eviction may still happen.
             if takesLease, !move.isDetached, error.code <= 500 { try await client.setLease(nil, of: pod) }
             return note(error, of: &move)
