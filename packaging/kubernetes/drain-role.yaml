@@ -22,6 +22,5 @@ rules:
 # Optional: to check the downtime of Services, to move pods with devices, and to judge usage.
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
 - {apiGroups: [resource.k8s.io], resources: [resourceclaims, resourceslices, deviceclasses], verbs: [list, watch]}
-- {apiGroups: [""], resources: [resourcequotas], verbs: [list]}
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get]}
 - {apiGroups: [metrics.k8s.io], resources: [nodes, pods], verbs: [list]}

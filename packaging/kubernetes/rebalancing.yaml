@@ -23,27 +23,12 @@ kind: ClusterRole
 metadata:
   name: martlet-rebalancer
 rules:
-# To move pods. Pods are created only as dry runs, which need the same permission.
-- {apiGroups: [""], resources: [pods], verbs: [create, delete, get, list, patch, watch]}
+# Pods are created only as dry runs. Some clusters let only those change a pod's owner who may delete it.
+- {apiGroups: [""], resources: [pods], verbs: [create, delete, get, list, patch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-- {apiGroups: [""], resources: [nodes], verbs: [get, list, patch, watch]}
-# To plan and check moves.
-- apiGroups: [""]
-  resources: [namespaces, persistentvolumeclaims, persistentvolumes, replicationcontrollers, resourcequotas, services]
-  verbs: [get, list, watch]
-- {apiGroups: [apps], resources: [deployments, replicasets, statefulsets], verbs: [get, list, watch]}
-- {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, watch]}
-- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
-- {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch]}
-- apiGroups: [storage.k8s.io]
-  resources: [csidrivers, csinodes, csistoragecapacities, storageclasses, volumeattachments]
-  verbs: [get, list, watch]
-- {apiGroups: [resource.k8s.io], resources: [deviceclasses, resourceclaims, resourceslices], verbs: [get, list, watch]}
-- {apiGroups: [metrics.k8s.io], resources: [nodes, pods], verbs: [list]}
-# To report.
-- {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get, list, watch]}
-- {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [patch, update]}
-- {apiGroups: ["", events.k8s.io], resources: [events], verbs: [create, patch, update]}
+- {apiGroups: [""], resources: [nodes], verbs: [get, patch]}
+- {apiGroups: [""], resources: [replicationcontrollers], verbs: [get]}
+- {apiGroups: [apps], resources: [replicasets, statefulsets], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -2,23 +2,15 @@ public import Kubernetes
 import Wire
 
 extension BootstrapPolicy {
-    /// The user that moves pods for the SchedulingPolicy. It creates pods only as dry runs, which need the same permission.
+    /// The user that moves pods for the SchedulingPolicy. It creates pods only as dry runs. Some clusters let only
+    /// those change a pod's owner who may delete it.
     static let rebalancerRoles = """
         clusterrole system:scheduling.martlet.dev:rebalancer
-          create,delete,patch,read core: pods
+          create,delete,get,list,patch core: pods
           create core: pods/eviction
-          patch,read core: nodes
-          read core: namespaces,persistentvolumeclaims,persistentvolumes,replicationcontrollers,resourcequotas,services
-          read apps: deployments,replicasets,statefulsets
-          read autoscaling: horizontalpodautoscalers
-          read discovery.k8s.io: endpointslices
-          read policy: poddisruptionbudgets
-          read storage.k8s.io: csidrivers,csinodes,csistoragecapacities,storageclasses,volumeattachments
-          read resource.k8s.io: deviceclasses,resourceclaims,resourceslices
-          list metrics.k8s.io: nodes,pods
-          read scheduling.martlet.dev: schedulingpolicies
-          patch,update scheduling.martlet.dev: schedulingpolicies/status
-          events
+          get,patch core: nodes
+          get core: replicationcontrollers
+          get apps: replicasets,statefulsets
         bind system:scheduling.martlet.dev:rebalancer to User:system:martlet-rebalancer
         """
 
