@@ -21,14 +21,21 @@ test("a malformed selector is an error, and never selects everything", () => {
   }
 });
 
-test("an empty form sets nothing", () => {
-  assert.deepEqual(read("podSelector= &headroomPercent=0&minAge=&schedule=&duration=&timeZone="), {});
+test("room for a node loss is an option only if it differs from the default", () => {
+  assert.deepEqual(read(""), { options: { surviveNodeLoss: false } });
+  assert.deepEqual(read("balance"), { options: { balance: true } });
+  assert.deepEqual(read("balance&surviveNodeLoss"), { options: { balance: true, surviveNodeLoss: true } });
+  assert.deepEqual(summaryOf(read("")), ["Keeps no room for a node loss"]);
+});
+
+test("an unchanged form sets nothing", () => {
+  assert.deepEqual(read("surviveNodeLoss&podSelector= &headroomPercent=0&minAge=&schedule=&duration=&timeZone="), {});
   assert.deepEqual(summaryOf({}), []);
 });
 
 test("every field of the form appears in the summary", () => {
   const scope = read("nodeSelector=a&namespaceSelector=b&podSelector=c&minAge=1h&headroomPercent=10&allow=Jobs"
-    + "&allow=EmptyDir&schedule=&duration=&schedule=0 2 * * *&duration=4h");
+    + "&allow=EmptyDir&surviveNodeLoss&schedule=&duration=&schedule=0 2 * * *&duration=4h");
   assert.deepEqual(summaryOf(scope), ["Nodes: a", "Namespaces: b", "Pods: c", "Minimum age: 1h", "Headroom: 10\u00a0%",
     "Allowed: Jobs, EmptyDir", "Window: 0 2 * * * UTC, for 4h"]);
 });

@@ -35,7 +35,8 @@ export function scopeOf(form) {
     headroomPercent: Number(text("headroomPercent")) || undefined,
     maxUsagePercent: Number(text("maxUsagePercent")) || undefined,
     balance: form.has("balance") || undefined,
-    surviveNodeLoss: form.has("surviveNodeLoss") || undefined,
+    // The default is the opposite of balance.
+    surviveNodeLoss: form.has("surviveNodeLoss") === form.has("balance") ? form.has("surviveNodeLoss") : undefined,
     allow: allow.length ? allow : undefined,
   };
   const windows = form.getAll("schedule").map((_, row) => (
@@ -48,7 +49,7 @@ export function scopeOf(form) {
 }
 
 /** @param {object} fields */
-const hasValues = (fields) => Object.values(fields).some(Boolean);
+const hasValues = (fields) => Object.values(fields).some((value) => value !== undefined);
 
 /** A short text for each option that is set.
  *
@@ -61,6 +62,7 @@ export function summaryOf({ options = {}, windows = [] }) {
     options.headroomPercent && `Headroom: ${options.headroomPercent}\u00a0%`,
     options.maxUsagePercent && `Usage limit: ${options.maxUsagePercent}\u00a0%`,
     options.surviveNodeLoss && "Survives a node loss",
+    options.surviveNodeLoss === false && "Keeps no room for a node loss",
     options.allow?.length && `Allowed: ${options.allow.join(", ")}`,
     ...windows.map(({ schedule, duration, timeZone = "UTC" }) => `Window: ${schedule} ${timeZone}, for ${duration}`),
   ].flatMap((text) => text || []);

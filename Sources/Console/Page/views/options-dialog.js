@@ -23,7 +23,7 @@ export function editOptions({ options = {}, windows = [] }, validate) {
       field("Usage limit of nodes, %",
         { name: "maxUsagePercent", value: options.maxUsagePercent, type: "number", min: 20, max: 100, placeholder: "80" }))),
     group("Node loss", h("label.toggle", {},
-      h("input", { type: "checkbox", name: "surviveNodeLoss", checked: options.surviveNodeLoss }),
+      h("input", { type: "checkbox", name: "surviveNodeLoss", checked: options.surviveNodeLoss ?? !options.balance }),
       "Keep room for the pods of any one node")),
     group("Also allow", Object.entries(allowances).map(([value, text]) => h("label.toggle", {},
       h("input", { type: "checkbox", name: "allow", value, checked: options.allow?.includes(value) }), text))),
