@@ -144,7 +144,8 @@ class Cluster:
         # Returns only when the planner's watch has the newest pod.
         self.server.expect("GET", f"{SCHEDULING}/namespaces/default/podplacements/{list(self.pods)[-1]}")
         # A pod of the trace is the only one of its controller.
-        spec = {"strategy": "bin-packing", "consolidate": limits | {"options": {"allow": ["SingleReplicas"]}}}
+        options = {"allow": ["SingleReplicas"], "surviveNodeLoss": False}
+        spec = {"strategy": "bin-packing", "consolidate": limits | {"options": options}}
         return dict(self.server.expect("POST", f"{SCHEDULING}/schedulingsimulations", {"spec": spec})["status"])
 
     def consolidate(self, limits: Object) -> int:
