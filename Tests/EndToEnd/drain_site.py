@@ -1,6 +1,7 @@
-"""Builds copies of a story on Kubernetes' own components, with mocks of their neighbors, and records what happens."""
+"""Builds copies of a story on Kubernetes or Martlet, with mocks of their neighbors, and records what happens."""
 
 import base64
+import collections
 import contextlib
 import http.client
 import http.server
@@ -31,6 +32,7 @@ STRATEGIES = {
 }
 ATTACHMENTS = "/apis/storage.k8s.io/v1/volumeattachments"
 HOSTNAME = "kubernetes.io/hostname"
+ZONE = "topology.kubernetes.io/zone"
 MOVER = "scheduling.martlet.dev/mover"
 READY = "simulated.martlet.dev/ready"
 SIDECAR = "proxy"
@@ -100,14 +102,14 @@ class Webhook(http.server.BaseHTTPRequestHandler):
 class Site:
     """The control plane that all copies share."""
 
-    def __init__(self, folder: pathlib.Path, stack: contextlib.ExitStack) -> None:
+    def __init__(self, folder: pathlib.Path, stack: contextlib.ExitStack, maker: str) -> None:
         self.copies: dict[str, Copy] = {}
         self.kubeconfig = folder / "admin.conf"
         self.cluster = MixedCluster(folder)
         stack.callback(self.cluster.close)
-        self.cluster.use(SERVER, "kubernetes")
+        self.cluster.use(SERVER, maker)
         # There is no metrics server, so a copy writes the status of its HorizontalPodAutoscalers.
-        self.cluster.use(CONTROLLERS, "kubernetes", "--controllers=-horizontal-pod-autoscaler-controller",
+        self.cluster.use(CONTROLLERS, maker, "--controllers=-horizontal-pod-autoscaler-controller",
                          "--kube-api-qps=200", "--kube-api-burst=200")
         (folder / "scheduler.json").write_text(json.dumps({
             "apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration",
@@ -117,7 +119,7 @@ class Site:
         (folder / "scheduler.json").chmod(0o644)
         # No event makes it retry a pod whose affinity was to a deleted pod, and the default is five minutes.
         retry = "--pod-max-in-unschedulable-pods-duration=5s"
-        self.cluster.use(SCHEDULER, "kubernetes", f"--config={folder}/scheduler.json", retry)
+        self.cluster.use(SCHEDULER, maker, f"--config={folder}/scheduler.json", retry)
         self.add_custom_resource()
         self.add_policy()
         self.add_webhooks(folder, stack)
@@ -337,6 +339,9 @@ class Copy:
             term = {"topologyKey": HOSTNAME, "labelSelector": {"matchLabels": {"app": workload.name}}}
             rule = "podAffinity" if workload.tie else "podAntiAffinity"
             spec["affinity"] = {rule: {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+        if workload.has_zone_spread:
+            rule = {"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "DoNotSchedule"}
+            spec["topologySpreadConstraints"] = [rule | {"labelSelector": {"matchLabels": {"app": workload.name}}}]
         if workload.tie == "hostname":
             spec["nodeSelector"][HOSTNAME] = self.node(workload.nodes[0])
         if workload.tie == "disk":
@@ -356,10 +361,7 @@ class Copy:
         if workload.tie == "disk":
             self.add_disk()
         if workload.kind == DEPLOYMENT:
-            # Martlet waits this long for a surge. The short deadline is only for surges that may fail anyway.
-            deadline = 15 if self.story.may_lack_extra_pod(workload) and not self.story.timeout_seconds else 600
-            spec |= {"strategy": STRATEGIES[workload.strategy], "progressDeadlineSeconds": deadline}
-            self.create("deployments", name, spec)
+            self.create("deployments", name, spec | {"strategy": STRATEGIES[workload.strategy]})
         elif workload.kind == STATEFUL_SET:
             policy = "OrderedReady" if workload.is_ordered else "Parallel"
             self.create("statefulsets", name, spec | {"serviceName": name, "podManagementPolicy": policy})
@@ -619,6 +621,22 @@ class Copy:
             available = one["status"].get("availableReplicas", 0)
             if not self.is_built and available != len(self.serving({"app": name_of(one)})):
                 yield f"the status of {name_of(one)} is stale"
+
+    def broken_constraints(self) -> set[str]:
+        """The required rules that the pods' present nodes violate."""
+        zones = {name_of(node): node["metadata"]["labels"][ZONE] for node in self.nodes()}
+        broken = set()
+        for workload in self.story.workloads:
+            nodes = [pod["spec"]["nodeName"] for pod in self.pods_of(workload) if "nodeName" in pod["spec"]]
+            by_zone = collections.Counter(zones[node] for node in nodes)
+            counts = [by_zone[zone] for zone in zones.values()]
+            rules = {
+                "spread over zones": workload.has_zone_spread and max(counts) - min(counts) > 1,
+                "anti-affinity": workload.has_anti_affinity and len(set(nodes)) < len(nodes),
+                "need for one node": workload.tie is not None and len(set(nodes)) > 1,
+            }
+            broken |= {f"the {rule} of {workload.name}" for rule, is_broken in rules.items() if is_broken}
+        return broken
 
     def is_blocked(self, pod: Object) -> bool:
         """Whether a budget rejects the pod's eviction."""

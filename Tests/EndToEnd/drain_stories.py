@@ -1,6 +1,7 @@
 """Random clusters for test_drain_judge.py. A story is the description of one cluster, and of the nodes to drain."""
 
 import dataclasses
+import math
 import random
 from typing import Any, Literal
 
@@ -14,6 +15,7 @@ BARE_POD = "Pod"
 CUSTOM = "Cache"
 
 REPLICAS = {DEPLOYMENT: [1, 1, 2, 3, 4], STATEFUL_SET: [1, 2, 3, 3, 4, 5], CUSTOM: [1, 2, 3]}
+ZONES = 3
 PRIMARY = {"role": "primary"}
 MEMBER = "statefulset.kubernetes.io/pod-name"
 BUDGETS = [{"minAvailable": 1}, {"maxUnavailable": 1}, {"minAvailable": "50%"}, {"maxUnavailable": "34%"}]
@@ -33,6 +35,8 @@ class Workload:
     is_ordered: bool = False
     has_empty_dir: bool = False
     has_anti_affinity: bool = False
+    #: It requires that its pods differ by at most one between zones.
+    has_zone_spread: bool = False
     has_other_scheduler: bool = False
     has_pod_autoscaler: bool = False
     #: Only the first pods start. Their replacements never do.
@@ -66,7 +70,15 @@ class Workload:
 
     @property
     def can_surge(self) -> bool:
+        """With a spread over zones, only the last ready pod does."""
         return self.kind == DEPLOYMENT and self.strategy == "surge" and self.tie not in ("disk", "affinity")
+
+    @property
+    def ready_by_budget(self) -> int:
+        """How many of the pods that its budget selects must stay ready."""
+        [(field, value)] = self.budget.items()
+        count = value if isinstance(value, int) else math.ceil(self.replicas * int(value.removesuffix("%")) / 100)
+        return count if field == "minAvailable" else self.replicas - count
 
     @property
     def majority(self) -> int:
@@ -103,7 +115,11 @@ class Story:
 
     def may_lack_node(self, workload: Workload) -> bool:
         is_confined = workload.has_anti_affinity and self.node_count - len(self.drained) < workload.replicas
-        return workload.tie == "hostname" or not self.has_node_autoscaler and (self.room is not None or is_confined)
+        # A zone counts for the skew even if its nodes are cordoned.
+        zones = {zone_of(node) for node in range(1, self.node_count + 1) if node not in self.drained}
+        is_confined = is_confined or workload.has_zone_spread and len(zones) < ZONES
+        is_tied = workload.tie in ("hostname", "affinity")
+        return is_tied or not self.has_node_autoscaler and (self.room is not None or is_confined)
 
     def may_lack_extra_pod(self, workload: Workload) -> bool:
         """Whether a replacement may be unable to start while the old pod runs."""
@@ -112,6 +128,10 @@ class Story:
     def __str__(self) -> str:
         lines = [describe(self, "workloads", "services"), *map(describe, self.workloads)]
         return "\n".join([*lines, *(f"Service {name}: {selector}" for name, selector in self.services.items())])
+
+
+def zone_of(node: int) -> int:
+    return (node - 1) % ZONES
 
 
 def describe(value: Any, *omitted: str) -> str:
@@ -144,6 +164,8 @@ def generate(seed: int) -> Story:
         for workload in dice.sample(serving, 2):
             workload.tier = "shared"
         story.services["shared"] = {"tier": "shared"}
+    if dice.chance(60):
+        add_spread_workload(story, dice)
     return story
 
 
@@ -229,6 +251,17 @@ def add_workload(story: Story, letter: str, dice: Dice) -> None:
             story.services[member] = {"app": workload.name, MEMBER: member}
     if kind in (DEPLOYMENT, STATEFUL_SET):
         add_hazards(story, workload, dice)
+
+
+def add_spread_workload(story: Story, dice: Dice) -> None:
+    """Its first pod is on a drained node, and the next ones take the zones in turn."""
+    nodes = [dice.choice(story.drained)]
+    for _ in range(dice.randint(1, 4)):
+        zone = zone_of(nodes[-1] + 1)
+        nodes.append(dice.choice([node for node in range(1, story.node_count + 1) if zone_of(node) == zone]))
+    budget = dice.choice([None, {"maxUnavailable": 1}])
+    story.workloads.append(Workload("spread", DEPLOYMENT, nodes, 1, has_zone_spread=True, budget=budget))
+    story.services["spread"] = {"app": "spread"}
 
 
 def place(story: Story, replicas: int, are_apart: bool, dice: Dice) -> list[int]:

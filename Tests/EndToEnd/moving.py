@@ -21,7 +21,9 @@ APPS = "/apis/apps/v1/namespaces/default"
 BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
 START_DELAY = "simulated.martlet.dev/start-delay"
 TERMINATION_DELAY = "simulated.martlet.dev/termination-delay"
-TAINT = {"key": "scheduling.martlet.dev/emptying", "effect": "PreferNoSchedule"}
+#: Most clusters of the tests are too small to keep room for the loss of a node.
+TIGHT = {"surviveNodeLoss": False}
+TAINT = {"key": "scheduling.martlet.dev/emptying", "effect": "NoSchedule"}
 
 
 def request(plane: ControlPlane, method: str, path: str, body: Object | None = None) -> Object:
@@ -75,16 +77,12 @@ class Cluster:
         return collections.Counter((app(pod), pod["spec"].get("nodeName")) for pod in self.pods())
 
     def plan(self, **spec: Any) -> Object:
-        return self.must("POST", f"{SCHEDULING}/schedulingsimulations", {"spec": {"consolidate": {}, **spec}})["status"]
-
-    def places_after(self, moves: list[Object]) -> collections.Counter[tuple[str, str]]:
-        targets = {move["name"]: move["to"] for move in moves}
-        return collections.Counter(
-            (app(pod), targets.get(pod["metadata"]["name"], pod["spec"].get("nodeName"))) for pod in self.pods()
-        )
+        body = {"spec": {"consolidate": {"options": TIGHT}, **spec}}
+        return self.must("POST", f"{SCHEDULING}/schedulingsimulations", body)["status"]
 
     def rebalance(self, **rebalance: Any) -> None:
-        self.must("PATCH", POLICY, {"spec": {"rebalance": {"probation": "0s", **rebalance}}})
+        options = TIGHT | rebalance.pop("options", {})
+        self.must("PATCH", POLICY, {"spec": {"rebalance": {"probation": "0s", "options": options, **rebalance}}})
 
     def status(self) -> Object:
         return self.must("GET", POLICY)["status"]["rebalance"]

@@ -31,14 +31,15 @@ def pods_by_node(plane):
     return Counter(pod["spec"]["nodeName"] for pod in pods)
 
 
-def node_of(plane, namespace, name):
-    return plane.get(f"/api/v1/namespaces/{namespace}/pods/{name}")["spec"]["nodeName"]
+def pod_names(plane):
+    return {"{namespace}/{name}".format(**pod["metadata"]) for pod in plane.get("/api/v1/pods")["items"]}
 
 
 def allow_single_replicas(page):
     page.wait("document.querySelectorAll('.strategy .numbers').length === 6")
     page.click("Plan options…")
     page.click("Single replicas")
+    page.click("Keep room for the pods")
     page.click("Update the forecasts")
     page.wait_text("Allowed: SingleReplicas", ".scope")
 
@@ -100,13 +101,12 @@ def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp
             assert selected
             page.click(left_out)
             page.wait_text("runs only the selected moves", "dialog")
-            expected = pods_by_node(plane) + Counter(displayed(page, TARGETS)[:-1])
-            expected -= Counter(node_of(plane, *pod.split("/")) for pod in selected)
+            before = pod_names(plane)
             page.click("Start rebalancing")
             page.wait_text("Active strategy: bin-packing")
             patch(plane, POLICY, spec={"rebalance": {"probation": "0s"}})
             page.wait_text("Completed", ".rebalancing", seconds=300)
-            eventually(lambda: pods_by_node(plane) == expected)
+            eventually(lambda: before - pod_names(plane) == set(selected) and len(pod_names(plane)) == len(before))
             page.click("Strategy libraries")
             page.wait_text(plane.get(POLICY)["status"]["active"]["sha256"][:12], ".libraries")
             page.click("Stop rebalancing")

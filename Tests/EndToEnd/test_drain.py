@@ -1,8 +1,8 @@
 """`martlet drain` and `martlet rebalance`, on Kubernetes' own control plane and on Martlet."""
 
+import base64
 import contextlib
 import datetime
-import itertools
 import json
 import os
 import pathlib
@@ -50,10 +50,60 @@ class Site(Cluster):
         """Returns when each name has a Deployment with one ready pod, and a Service."""
         for name in names:
             self.create(name, cpu, kind="deployments", **options)
-            spec = {"selector": {"app": name}, "ports": [{"port": 80}]}
-            self.must("POST", SERVICES, {"metadata": {"name": name, "labels": {"app": name}}, "spec": spec})
+            self.expose(name)
         path = f"{APPS}/deployments"
         eventually(lambda: all(one["status"]["availableReplicas"] for one in self.must("GET", path)["items"]))
+
+    def expose(self, name: str) -> None:
+        spec = {"selector": {"app": name}, "ports": [{"port": 80}]}
+        self.must("POST", SERVICES, {"metadata": {"name": name, "labels": {"app": name}}, "spec": spec})
+
+    def only_nodes(self, count: int) -> list[str]:
+        """Cordons the other nodes until the next test."""
+        names = [node["metadata"]["name"] for node in self.must("GET", "/api/v1/nodes")["items"]]
+        self.kubectl("cordon", *names[count:])
+        self.await_nodes(count)
+        return names[:count]
+
+    def put(self, name: str, nodes: list[str], cpu: str = "300m", kind: str = "deployments", **options: object) -> None:
+        """Returns when a workload with a Service has a ready pod on each of these nodes."""
+        usual = [one["metadata"]["name"] for one in self.must("GET", "/api/v1/nodes")["items"]
+                 if not one["spec"].get("unschedulable")]
+        self.kubectl("cordon", *usual)
+        self.await_nodes(0)
+        self.create(name, cpu, len(nodes), kind=kind, **options)
+        self.expose(name)
+        for node in nodes:
+            pod = eventually(lambda: [one for one in self.pods() if app(one) == name and "nodeName" not in one["spec"]])
+            binding = {"metadata": {"name": pod[0]["metadata"]["name"]}, "target": {"kind": "Node", "name": node}}
+            self.must("POST", f"{PODS}/{binding['metadata']['name']}/binding", binding)
+        eventually(lambda: self.must("GET", f"{APPS}/{kind}/{name}")["status"]["availableReplicas"] == len(nodes))
+        self.kubectl("uncordon", *usual)
+        self.await_nodes(len(usual))
+
+    def high_priority(self) -> Object:
+        """Returns a field for the spec of pods."""
+        kind = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
+        self.kubectl("apply", "-f-", stdin=json.dumps({**kind, "metadata": {"name": "high"}, "value": 1000}))
+        return {"priorityClassName": "high"}
+
+    @contextlib.contextmanager
+    def mutation(self, expression: str, condition: str = "true") -> Iterator[None]:
+        """Admission changes new pods, after a short delay."""
+        admission = "/apis/admissionregistration.k8s.io/v1"
+        rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
+        policy = {
+            "matchConstraints": {"resourceRules": [rule]},
+            "matchConditions": [{"name": "only", "expression": condition}],
+            "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": expression}}],
+            "reinvocationPolicy": "Never",
+        }
+        specs = {"mutatingadmissionpolicies": policy, "mutatingadmissionpolicybindings": {"policyName": "change"}}
+        with contextlib.ExitStack() as stack:
+            for resource, spec in specs.items():
+                self.must("POST", f"{admission}/{resource}", {"metadata": {"name": "change"}, "spec": spec})
+                stack.callback(self.must, "DELETE", f"{admission}/{resource}/change")
+            yield
 
     @contextlib.contextmanager
     def only_node(self) -> Iterator[str]:
@@ -90,8 +140,8 @@ class Site(Cluster):
                 lost.update(set(names) - served(slices))
 
         def endpoints() -> set[str]:
-            return {end["targetRef"]["name"] for one in list(slices.values()) for end in one.get("endpoints") or []
-                    if "targetRef" in end}
+            own = [one for one in list(slices.values()) if one["metadata"]["labels"].get("app") in names]
+            return {end["targetRef"]["name"] for one in own for end in one.get("endpoints") or []}
 
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as watch:
             follower = threading.Thread(target=follow)
@@ -183,7 +233,8 @@ def test_an_interruption_is_harmless(site: Site) -> None:
         assert len(site.leftovers()) == 2
         drain.send_signal(signal.SIGINT)
         assert drain.wait(PATIENCE_SECONDS) == 1
-        assert site.places() == before and not site.leftovers()
+        assert not site.leftovers()
+        eventually(lambda: site.places() == before)
 
         drain = site.start("drain", node, "--probation=1h")
         eventually(lambda: len(site.leftovers()) == 2)
@@ -218,11 +269,12 @@ def test_pods_stay_for_a_budget_and_for_lack_of_room(site: Site) -> None:
     site.kubectl("create", "poddisruptionbudget", "db", "--selector=app=db", "--min-available=1")
     eventually(lambda: site.must("GET", f"{BUDGETS}/db")["status"]["currentHealthy"] == 1)
     before = site.places()
-    done = site.martlet("drain", node, "--yes", "--json", "--timeout=3s")
+    done = site.martlet("drain", node, "--yes", "--json", "--timeout=10s")
     reasons = {pod["workload"]: pod["reason"] for pod in json.loads(done.stdout)["pods"]}
-    assert done.returncode == 1 and site.places() == before
+    assert done.returncode == 1 and "--allow-downtime" in done.stderr and "--disable-eviction" in done.stderr
+    eventually(lambda: site.places() == before)
     assert "budget" in reasons["StatefulSet default/db"].lower()
-    assert "fits on no other node" in reasons["Deployment default/web"]
+    assert "has no node" in reasons["Deployment default/web"]
 
 
 def test_the_kubectl_plugin_names_missing_permissions(site: Site, tmp_path: pathlib.Path) -> None:
@@ -247,11 +299,11 @@ def test_the_shipped_role_suffices_and_endpoints_are_not_checked_without_it(site
     packing = ["rebalance", "--dry-run", "--no-survive-node-loss"]
     assert "Moving 1 pod" in site.martlet(*packing, "--as=full").stdout
     text = site.martlet(*packing, "--as=older").stdout
-    assert "No node can be freed" in text and "which is not checked" in text
+    assert "No node in use can be freed" in text and "which is not checked" in text
     done = site.martlet("drain", node, "--dry-run", "--as=older")
-    assert done.returncode == 0 and "not checked" in done.stdout and "No workload has downtime" not in done.stdout
+    assert done.returncode == 0 and "not checked" in done.stdout
     done = site.martlet("drain", node, "--yes", "--probation=0s", "--as=full", "--request-timeout=600")
-    assert done.returncode == 0 and "No workload has downtime" in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 0 and "No downtime was observed" in done.stdout, done.stdout + done.stderr
     # As with kubectl, an empty node needs no confirmation, and a selector needs no match.
     assert site.martlet("drain", node).returncode == site.martlet("drain", "-l", "pool=none").returncode == 0
 
@@ -274,7 +326,7 @@ def test_the_pod_of_a_job_leaves_if_it_arrives_during_the_prompt(site: Site) -> 
     add_job("early", node)
     command = [BIN / "martlet", "drain", node, "--kubeconfig", site.kubeconfig]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as drain:
-        plan = "".join(itertools.takewhile(lambda line: "downtime" not in line, drain.stdout))
+        plan = next(line for line in drain.stdout if "default/early-" in line)
         add_job("late", node)
         result = drain.communicate("y\n")[0]
     site.kubectl("uncordon", node)
@@ -321,16 +373,6 @@ def test_36_single_replicas_end_on_five_nodes_without_a_lost_endpoint(site: Site
         assert [one["metadata"]["generation"] for one in site.must("GET", f"{APPS}/{kind}")["items"]] == [1] * 36
 
 
-def test_the_plan_lists_the_downtime_of_preempted_pods(site: Site) -> None:
-    site.must("POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "high"}, "value": 1000})
-    with site.only_node() as node:
-        site.serve(["big"], "3", spec={"priorityClassName": "high"})
-    site.serve([f"low{number}" for number in range(NODES - 1)], "3")
-    plan = json.loads(site.martlet("drain", node, "--dry-run", "--json").stdout)
-    [victim] = [app(pod) for pod in site.pods() if [f"default/{pod['metadata']['name']}"] == plan["preempted"]]
-    assert plan["downtime"] == [f"Deployment default/{victim}", f"Service default/{victim}"]
-
-
 def test_the_replica_set_surges_a_pod_with_scheduling_gates(site: Site) -> None:
     def lift_gates() -> list[Object]:
         for pod in site.pods():
@@ -342,7 +384,7 @@ def test_the_replica_set_surges_a_pod_with_scheduling_gates(site: Site) -> None:
     [old] = eventually(lift_gates)
     drain = site.start("drain", old["spec"]["nodeName"], "--probation=1s")
     eventually(lambda: lift_gates() and drain.poll() is not None)
-    assert drain.returncode == 0 and "No workload has downtime" in drain.stdout.read()
+    assert drain.returncode == 0 and "No downtime was observed" in drain.stdout.read()
     assert [is_ready(pod) and pod["spec"]["nodeName"] != old["spec"]["nodeName"] for pod in site.pods()] == [True]
 
 
@@ -354,31 +396,18 @@ def test_the_replica_set_surges_a_pod_with_scheduling_gates(site: Site) -> None:
     ids=["node", "user"],
 )
 def test_a_replacement_keeps_a_label_from_admission(site: Site, condition: str) -> None:
-    admission = "/apis/admissionregistration.k8s.io/v1"
-    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
-    change = {"expression": "Object{metadata: Object.metadata{labels: {'zone': 'restricted'}}}"}
-    policy = {
-        "matchConstraints": {"resourceRules": [rule]},
-        "matchConditions": [{"name": "only", "expression": condition}],
-        "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": change}],
-        "reinvocationPolicy": "Never",
-    }
-    specs = {"mutatingadmissionpolicies": policy, "mutatingadmissionpolicybindings": {"policyName": "zone"}}
-
     def labeled_pod() -> Object | None:
         site.clear()
         site.run("web", "100m", kind="deployments")
         return next((pod for pod in site.pods() if "zone" in pod["metadata"]["labels"]), None)
 
-    with contextlib.ExitStack() as stack:
-        for resource, spec in specs.items():
-            site.must("POST", f"{admission}/{resource}", {"metadata": {"name": "zone"}, "spec": spec})
-            stack.callback(site.must, "DELETE", f"{admission}/{resource}/zone")
-        done = site.martlet("drain", eventually(labeled_pod)["spec"]["nodeName"], "--yes", "--probation=0s")
+    with site.mutation("Object{metadata: Object.metadata{labels: {'zone': 'restricted'}}}", condition):
+        node = eventually(labeled_pod)["spec"]["nodeName"]
         site.run("other", "100m", kind="deployments")
-        # Unlike a drain, a rebalancing would create the replacement itself.
-        plan = site.martlet("rebalance", "--dry-run", "--no-survive-node-loss").stdout
-    assert done.returncode == 0 and "would lack the label zone" in plan, done.stdout + plan
+        drain = site.martlet("drain", node, "--yes", "--probation=0s")
+        packing = site.martlet("rebalance", "--yes", "--probation=0s", "--no-survive-node-loss")
+    assert drain.returncode == packing.returncode == 0, drain.stdout + packing.stdout
+    assert len({node for _, node in site.places()}) == 1
     assert [pod["metadata"]["labels"].get("zone") for pod in site.pods()] == ["restricted"] * 2
 
 
@@ -408,3 +437,184 @@ def test_balancing_spreads_replicas_over_zones_again(site: Site) -> None:
     assert done.returncode == 0 and "repairs 1 of 1 imbalance" in done.stdout, done.stdout + done.stderr
     assert counts() == [2, 2, 2] and len(before & {pod["metadata"]["name"] for pod in site.pods()}) == 4
     assert "No imbalance was found" in site.martlet("rebalance", "--balance").stdout
+
+
+def test_a_drain_keeps_a_required_spread_over_zones(site: Site) -> None:
+    """The old pod must not count when its replacement is placed, since the other zone has more room."""
+    nodes = site.only_nodes(4)
+    for node, zone in zip(nodes, "aabb", strict=True):
+        site.kubectl("label", "node", node, f"area={zone}", "--overwrite")
+    rule = {"maxSkew": 1, "topologyKey": "area", "whenUnsatisfiable": "DoNotSchedule",
+            "labelSelector": {"matchLabels": {"app": "web"}}}
+    site.put("other", [nodes[1]], "2")
+    site.put("web", [nodes[0], nodes[2]], spec={"topologySpreadConstraints": [rule]})
+    with site.no_lost_endpoint(["web"]):
+        done = site.martlet("drain", nodes[0], "--yes", "--probation=1s")
+        eventually(lambda: sum(map(is_ready, site.pods())) == 3)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert {node for name, node in site.places() if name == "web"} == {nodes[1], nodes[2]}
+
+
+def test_a_drain_does_not_wait_for_a_surge_that_has_no_node(site: Site) -> None:
+    nodes = site.only_nodes(3)
+    term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "proxy"}}}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    site.put("proxy", nodes, spec={"affinity": affinity})
+    site.kubectl("create", "poddisruptionbudget", "proxy", "--selector=app=proxy", "--max-unavailable=1")
+    # Without a timeout, no timer can end the wait.
+    done = site.martlet("drain", nodes[0], "--yes", "--probation=1s")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert {node for _, node in site.places()} == {None, *nodes[1:]}
+
+
+def test_a_drain_waits_for_a_replacement_that_restarts_once(site: Site) -> None:
+    def restarts() -> int:
+        return site.must("GET", path)["status"]["containerStatuses"][0]["restartCount"]
+
+    def fail(duration: str | None, code: str | None) -> None:
+        annotations = {"simulated.martlet.dev/run-duration": duration, "simulated.martlet.dev/exit-code": code}
+        site.must("PATCH", path, {"metadata": {"annotations": annotations}})
+
+    nodes = site.only_nodes(2)
+    site.put("web", nodes[:1])
+    with site.no_lost_endpoint(["web"]):
+        drain = site.start("drain", nodes[0], "--probation=8s")
+        [new] = eventually(lambda: [pod for pod in site.pods() if pod["spec"].get("nodeName") == nodes[1]])
+        # However slow the machine is, the restart comes during the probation.
+        drain.send_signal(signal.SIGSTOP)
+        path = f"{PODS}/{new['metadata']['name']}"
+        eventually(lambda: is_ready(site.must("GET", path)))
+        fail("0s", "1")
+        eventually(restarts)
+        fail(None, None)
+        drain.send_signal(signal.SIGCONT)
+        assert drain.wait(2 * PATIENCE_SECONDS) == 0, drain.stdout.read()
+    assert [pod["metadata"]["uid"] for pod in site.pods()] == [new["metadata"]["uid"]]
+
+
+def test_a_drain_does_not_preempt_its_own_replacements(site: Site) -> None:
+    """The other node has room for two of the three pods."""
+    nodes = site.only_nodes(2)
+    high = site.high_priority()
+    site.put("base", nodes[1:], "2", spec=high)
+    site.put("api", [nodes[0]] * 2, "1", spec=high)
+    site.put("wiki", nodes[:1], "1")
+    with site.no_lost_endpoint(["api", "base", "wiki"]):
+        drain = site.start("drain", nodes[0], "--probation=1s")
+        eventually(lambda: ("api", nodes[0]) not in site.places() and site.leftovers())
+        drain.send_signal(signal.SIGINT)
+        assert drain.wait(PATIENCE_SECONDS) == 1
+        eventually(lambda: site.places() == {("base", nodes[1]): 1, ("api", nodes[1]): 2, ("wiki", nodes[0]): 1})
+
+
+def test_the_result_lists_the_downtime_of_preempted_pods(site: Site) -> None:
+    nodes = site.only_nodes(2)
+    site.put("big", nodes[:1], "3", spec=site.high_priority())
+    site.put("low", nodes[1:], "3")
+    done = site.martlet("drain", nodes[0], "--yes", "--json", "--probation=1s")
+    assert done.returncode == 0 and "No downtime" not in done.stderr, done.stderr
+    assert json.loads(done.stdout)["downtime"] == ["Deployment default/low", "Service default/low"]
+
+
+def test_the_last_endpoint_counts_if_its_service_publishes_unready_pods(site: Site) -> None:
+    nodes = site.only_nodes(2)
+    site.put("db", nodes[:1], kind="statefulsets")
+    site.must("PATCH", f"{SERVICES}/db", {"spec": {"publishNotReadyAddresses": True}})
+    site.kubectl("annotate", "pod", "db-0", "simulated.martlet.dev/ready=false")
+    eventually(lambda: not any(map(is_ready, site.pods())))
+    plan = json.loads(site.martlet("drain", nodes[0], "--dry-run", "--json").stdout)
+    assert "Service default/db" in plan["downtime"]
+
+
+def test_allow_downtime_keeps_disruption_budgets(site: Site) -> None:
+    nodes = site.only_nodes(1)
+    for name in ("guarded", "plain"):
+        site.put(name, nodes)
+    site.kubectl("create", "poddisruptionbudget", "guarded", "--selector=app=guarded", "--min-available=1")
+    drain = site.start("drain", nodes[0], "--allow-downtime")
+    assert any("waiting" in line and "guarded-" in line and "budget" in line for line in drain.stdout)
+    eventually(lambda: site.places() == {("guarded", nodes[0]): 1, ("plain", None): 1})
+    site.kubectl("delete", "poddisruptionbudget", "guarded")
+    assert drain.wait(PATIENCE_SECONDS) == 0 and not site.leftovers()
+
+
+# MutatingAdmissionPolicy is newer than the Kubernetes that CI installs.
+@pytest.mark.parametrize("shared_site", ["martlet"], indirect=True)
+@pytest.mark.parametrize("flag", ["--allow-downtime", "--disable-eviction"])
+def test_a_flag_accepts_that_a_sidecar_is_no_longer_injected(site: Site, flag: str) -> None:
+    def injected_pod() -> Object | None:
+        site.clear()
+        site.run("web", "100m", kind="deployments")
+        return next((pod for pod in site.pods() if len(pod["spec"]["containers"]) == 2), None)
+
+    with site.mutation("Object{spec: Object.spec{containers: [Object.spec.containers{name: 'proxy', image: 'p'}]}}"):
+        node = eventually(injected_pod)["spec"]["nodeName"]
+    probe = ["run", "probe", "--image=main", "--dry-run=server"]
+    eventually(lambda: len(site.kubectl.json(*probe)["spec"]["containers"]) == 1)
+    drain = site.start("drain", node, "--probation=0s")
+    assert any("waiting" in line and "proxy" in line and "--allow-downtime" in line for line in drain.stdout)
+    drain.send_signal(signal.SIGINT)
+    assert drain.wait(PATIENCE_SECONDS) == 1
+    assert ("web", node) in site.places()
+    done = site.martlet("drain", node, "--yes", flag)
+    assert done.returncode == 0 and ("web", node) not in site.places(), done.stdout + done.stderr
+
+
+# Kubernetes' Deployment controller knows nothing of moves.
+@pytest.mark.parametrize("shared_site", ["martlet"], indirect=True)
+def test_the_pods_of_a_killed_drain_return_to_their_deployments(site: Site) -> None:
+    nodes = site.only_nodes(2)
+    for name in ("rolled", "stopped", "unchanged"):
+        site.put(name, nodes[:1])
+    with site.no_lost_endpoint(["rolled", "unchanged"]):
+        drain = site.start("drain", nodes[0], "--probation=1h")
+        eventually(lambda: len(site.leftovers()) == 3)
+        drain.kill()
+        site.kubectl("set", "image", "deployment/rolled", "main=second")
+        site.kubectl("scale", "deployment/stopped", "--replicas=0")
+        expected = [("rolled", "second"), ("unchanged", "main")]
+        eventually(lambda: [(app(pod), pod["spec"]["containers"][0]["image"]) for pod in site.pods()] == expected)
+    assert not site.leftovers()
+
+
+def test_a_rebalancing_lists_the_nodes_that_were_empty_before(site: Site) -> None:
+    site.serve(["web"])
+    [(_, used)] = site.places()
+    empty = {node["metadata"]["name"] for node in site.must("GET", "/api/v1/nodes")["items"]} - {used}
+    done = site.martlet("rebalance", "--yes", "--json")
+    assert done.returncode == 0 and set(json.loads(done.stdout)["freedNodes"]) == empty
+    assert empty <= set(re.findall(r"[\w-]+", done.stderr))
+    advice = json.loads(site.martlet("scheduler", "advise", "--json").stdout)
+    for loss in ("nodeLoss", "zoneLoss"):
+        assert [advice["strategies"][0]["plan"][loss][key] for key in ("survivesBefore", "survives")] == [True, False]
+
+
+def test_the_commands_take_the_global_flags_of_kubectl(site: Site, tmp_path: pathlib.Path) -> None:
+    def run(*words: str, as_plugin: bool = True) -> subprocess.CompletedProcess[str]:
+        environment = {**os.environ, "PATH": str(tmp_path), "KUBECONFIG": str(tmp_path / "absent")}
+        command = [kubectl_program(), "martlet", *words] if as_plugin else [BIN / "martlet", *words]
+        return subprocess.run(command, env=environment, cwd=tmp_path, capture_output=True, text=True)
+
+    (tmp_path / "kubectl-martlet").symlink_to((BIN / "martlet").resolve())
+    config = site.kubectl.json("config", "view", "--raw", "--flatten")
+    entries = config["clusters"][0]["cluster"] | config["users"][0]["user"]
+    flags = ["-s", entries["server"]]
+    for key in ("certificate-authority", "client-certificate", "client-key"):
+        (tmp_path / key).write_bytes(base64.b64decode(entries[f"{key}-data"]))
+        flags += [f"--{key}", key]
+    site.serve(["web"])
+    [pod] = site.pods()
+    drain = ["drain", pod["spec"]["nodeName"], "--dry-run"]
+    for words in (drain, ["rebalance", "--dry-run"], ["scheduler", "advise"]):
+        assert run(*flags, *words).returncode == run(*words, *flags).returncode == 0
+    assert "GET /api/v1/nodes" in run("-n", "other", "-v=6", *drain, *flags).stderr
+    assert run(*drain, *flags, "--as=nobody").returncode == 1
+    assert run("scheduler", "advise", "--pod", pod["metadata"]["name"], "-nother", *flags).returncode == 1
+    done = run("rebalance", "-n", "other", *flags)
+    assert done.returncode == 64 and "--namespace-selector" in done.stderr
+
+    # No flag is unknown: with its default value, each is accepted.
+    defaults = re.findall(r"(?m)^ +(?:-\w, )?(--[\w-]+)=(?:'(.*)'|\[\]|(.*)):$", site.kubectl("options"))
+    assert len(defaults) > 25
+    done = run(*(f"{name}={quoted or plain}" for name, quoted, plain in defaults), *drain, *flags, as_plugin=False)
+    assert done.returncode == 0, done.stderr

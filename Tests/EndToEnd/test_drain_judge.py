@@ -1,9 +1,11 @@
 """`martlet drain` is never worse than `kubectl drain`, and its plan is true. So is that of `martlet rebalance`.
 
-Each seed generates a cluster. kubectl drains one copy of it, and Martlet another, on Kubernetes' own components.
+Each seed generates a cluster. kubectl drains one copy of it, and Martlet another, on Kubernetes' components or on
+Martlet's.
 
-A drain that waits for a budget never ends. The test interrupts it when the cluster's state explains each pod that is
-left, so that no verdict depends on the machine's speed.
+A drain that waits for a budget or a replacement never ends. The test interrupts it when the cluster's state explains
+each pod that is left, so that no verdict depends on the machine's speed. With --allow-downtime, only a budget may then
+keep a pod.
 """
 
 import concurrent.futures
@@ -18,9 +20,10 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from drain_site import USER_ID, Copy, Site, app_of, has_sidecar, is_moving, is_serving, matches, name_of
+from drain_site import USER_ID, Copy, Site, app_of, has_sidecar, is_moving, is_serving, is_terminating, matches, name_of
 from drain_stories import (
     JOB,
+    PRIMARY,
     STATEFUL_SET,
     Story,
     Workload,
@@ -46,14 +49,14 @@ FLAGS = ["--ignore-daemonsets", "--delete-emptydir-data", "--force"]
 TIMEOUT_SECONDS = 2 * PATIENCE_SECONDS
 #: kubectl repeats an eviction after five seconds.
 RETRY_SECONDS = 6
-#: Martlet waits for an incomplete workload for up to a minute, and then tries another way.
-PATIENT_SECONDS = 65
+#: Longer than Martlet waits for a missing pod or keeps quiet about a wait, and than a mock waits for anything.
+PATIENT_SECONDS = 15
 
 
-@pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+@pytest.fixture(scope="module", params=["martlet", "kubernetes"])
+def site(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     with contextlib.ExitStack() as stack:
-        yield Site(tmp_path_factory.mktemp("kubernetes"), stack)
+        yield Site(tmp_path_factory.mktemp(request.param), stack, request.param)
 
 
 class Trial:
@@ -116,18 +119,23 @@ class Trial:
         self.status = self.run(copy, "martlet", [*words, "--yes", self.timeout], self.is_stuck)
         self.left_at_exit = list(filter(copy.must_leave, copy.list_of("pods")))
         self.result = json.loads(self.read("martlet.out"))
+        self.lost_at_exit = self.lost()
         copy.await_rest(quiet_seconds=2)
 
     def is_stuck(self) -> bool:
         copy = self.ours
         pods = copy.remaining()
-        if not pods or any(map(is_moving, copy.pods.objects)) or not copy.is_at_rest(RETRY_SECONDS):
+        nodes = [node for node in copy.nodes() if name_of(node) in copy.drained]
+        if not pods or not all(node["spec"].get("unschedulable") for node in nodes):
             return False
-        if not all(node["spec"].get("unschedulable") for node in copy.nodes() if name_of(node) in copy.drained):
-            return False
-        if copy.is_at_rest(PATIENT_SECONDS):
-            return all(copy.is_blocked(pod) or self.excuses(pod) for pod in pods)
-        return all(copy.is_blocked(pod) and self.workload_of(pod).unready is None for pod in pods)
+        return copy.is_at_rest(PATIENT_SECONDS) and all(copy.is_blocked(pod) or self.excuses(pod) for pod in pods)
+
+    def lost(self) -> set[str]:
+        """The titles of the workloads and Services that have been without a ready pod."""
+        copy = self.ours
+        lost = [(one.kind, one.name) for one in self.story.workloads if one.kind != JOB and not copy.fewest_ready(one)]
+        lost += [("Service", name) for name in self.story.services if copy.has_lost(name)]
+        return {f"{kind} {copy.namespace}/{name}" for kind, name in lost}
 
     def workload_specs(self) -> Object:
         workloads = self.ours.list_of("deployments") + self.ours.list_of("statefulsets")
@@ -151,15 +159,17 @@ class Trial:
         found = {"lack"} if workload.injector == "down" and has_sidecar(pod) else set()
         if not is_serving(pod) or workload.kind == JOB:
             return found
+        old = {one["metadata"]["uid"] for one in self.ours.pods.since(self.ours.start)[0][1]}
+        new = [one for one in self.ours.pods_of(workload) if one["metadata"]["uid"] not in old]
 
         def may_stay_incomplete(one: Workload) -> bool:
             is_stalled = one.is_broken or one.unready is not None or self.story.may_lack_node(one)
             return is_stalled or one.can_surge and self.story.may_lack_extra_pod(one)
 
+        is_awaited = workload.is_broken and any(not is_serving(one) and "nodeName" in one["spec"] for one in new)
+        if is_awaited or workload.tie == "disk":
+            found.add("downtime")
         is_needed = len(self.ours.serving({"app": workload.name})) <= max(1, workload.majority)
-        # Evicting all but the last pod of a node would not empty it either.
-        homes = {one["spec"]["nodeName"] for one in self.ours.pods_of(workload) if is_serving(one)}
-        is_needed = is_needed or len(homes) == 1 and (workload.is_broken or self.story.may_lack_node(workload))
         if is_needed and may_stay_incomplete(workload) and not self.is_listed(workload.kind, workload.name):
             found.add("downtime")
         for name, selector in self.story.services.items():
@@ -175,12 +185,41 @@ class Trial:
         yield from self.faults_of_workloads()
         yield from self.faults_of_remaining_pods()
         yield from self.faults_of_new_pods()
+        yield from self.faults_of_budgets()
+        for rule in self.ours.broken_constraints() - self.theirs.broken_constraints():
+            yield f"{rule} is broken, unlike with kubectl"
+        # It changes the cluster, so it comes last.
+        yield from self.faults_with_allowed_downtime()
+
+    def faults_of_budgets(self) -> Iterator[str]:
+        for workload in (one for one in self.story.workloads if one.budget):
+            selector = {"app": workload.name} | (PRIMARY if workload.budget_selects_primary else {})
+            counts = [len(names) for _, names in self.ours.ready_history(selector)]
+            if min(counts) < min(counts[0], workload.ready_by_budget):
+                yield f"{workload.name} had {min(counts)} ready pods, which breaks its budget"
+
+    def faults_with_allowed_downtime(self) -> Iterator[str]:
+        copy = self.ours
+
+        def is_stuck() -> bool:
+            pods = copy.remaining()
+            return bool(pods) and copy.is_at_rest(RETRY_SECONDS) and all(map(copy.is_blocked, pods))
+
+        if all(map(copy.is_blocked, copy.remaining())):
+            return
+        words = [BIN / "martlet", "drain", *copy.drained, "--yes", "--allow-downtime", f"--timeout={TIMEOUT_SECONDS}s"]
+        status = self.run(copy, "forced", words, is_stuck)
+        left = list(filter(copy.must_leave, copy.list_of("pods")))
+        if status != (1 if left else 0) or not all(map(copy.is_blocked, left)):
+            yield f"with --allow-downtime, the exit status is {status}, and {sorted(map(name_of, left))} are left"
+        yield from self.faults_of_budgets()
 
     def faults_of_plan(self) -> Iterator[str]:
         if not self.dry_run_is_harmless:
             yield "--dry-run has changed the cluster"
-        if self.plan["downtime"] != self.result["downtime"]:
-            yield f"--dry-run lists the downtime {self.plan['downtime']}, but the drain {self.result['downtime']}"
+        observed = {title for title in self.result["downtime"] if not title.startswith(("PodDisruptionBudget ", JOB))}
+        if not self.lost_at_exit <= observed <= self.lost():
+            yield f"the result lists the downtime of {sorted(observed)}, instead of {sorted(self.lost_at_exit)}"
         if self.workload_specs() != self.specs:
             yield "the spec of a workload has changed"
         left = set(map(name_of, self.left_at_exit))
@@ -188,10 +227,12 @@ class Trial:
             yield f"the exit status is {self.status}, and these pods are left: {sorted(left)}"
         if (reported := {pod["name"] for pod in self.result["pods"] if not pod["hasLeft"]}) != left:
             yield f"the result says that {sorted(reported)} are left, instead of {sorted(left)}"
-        promised = {pod["name"] for pod in self.plan["pods"] if pod["by"] != "stay"}
-        for pod in self.left_at_exit:
-            if name_of(pod) in promised and self.workload_of(pod).tie and not self.was_machine_too_slow():
-                yield f"the plan removes {name_of(pod)}, which stays for a reason that its spec shows"
+        said = self.read("martlet.err")
+        yield from (f"the drain does not say why it waits for {name}" for name in left - self.terminating_at_exit()
+                    if f"{name} stays while" not in said and not self.was_machine_too_slow())
+
+    def terminating_at_exit(self) -> set[str]:
+        return set(map(name_of, filter(is_terminating, self.left_at_exit)))
 
     def was_machine_too_slow(self) -> bool:
         """kubectl needs a few seconds for a story with a timeout. If it took far longer, that timeout says nothing."""
@@ -276,7 +317,7 @@ class Trial:
         for title, outcome in (("plan", self.plan), ("result", self.result)):
             yield f"== {title}\ndowntime: {outcome.get('downtime')}"
             yield from (json.dumps(pod) for pod in outcome.get("pods", []))
-        for log in ("plan.err", "martlet.err", "kubectl.out", "kubectl.err"):
+        for log in ("plan.err", "martlet.err", "forced.out", "kubectl.out", "kubectl.err"):
             if (self.folder / log).exists():
                 yield f"== {log}\n{self.read(log).rstrip()}"
         for copy in (self.theirs, self.ours):
@@ -330,6 +371,7 @@ def test_a_rebalancing_harms_nobody(site: Site, seed: int, goal: str, tmp_path: 
         usual = copy.nodes_of_bystanders("before")
         copy.await_rest(quiet_seconds=1)
         old = {pod["metadata"]["uid"] for pod in copy.pods.objects}
+        empty = set(map(name_of, copy.nodes())) - {pod["spec"]["nodeName"] for pod in copy.pods.objects}
         copy.begin()
         process = copy.stack.enter_context(subprocess.Popen(words, stdout=output))
         copy.stack.callback(process.kill)
@@ -342,8 +384,9 @@ def test_a_rebalancing_harms_nobody(site: Site, seed: int, goal: str, tmp_path: 
         copy.await_rest(quiet_seconds=2)
         result = json.loads((tmp_path / "result").read_text())
         faults = [f"Service {name} lost its last endpoint" for name in story.services if copy.has_lost(name)]
-        avoided = usual - reached - set(result["plan"].get("freedNodes", []))
-        faults += [f"bystanders avoid {node}, which the run does not empty" for node in sorted(avoided)]
+        # To balance, a run closes overloaded nodes, of which a story has none.
+        avoided = usual - reached - set(result["plan"].get("freedNodes", [])) - (empty if goal == "pack" else set())
+        faults += [f"bystanders avoid {node}, which the run does not leave empty" for node in sorted(avoided)]
         faults += [f"{name_of(node)} keeps a taint" for node in copy.nodes() if node["spec"].get("taints")]
         faults += [f"{name_of(pod)} is left in the middle of a move" for pod in copy.pods.objects if is_moving(pod)]
         faults += [

@@ -18,7 +18,7 @@ import pytest
 
 import own_strategy
 from kubectl import Kubectl
-from moving import PODS, POLICY, TERMINATION_DELAY, Cluster
+from moving import PODS, POLICY, TERMINATION_DELAY, Cluster, is_ready
 from plane import BIN, ControlPlane
 from seeds import seeds
 from upstream import COMPONENTS, MixedCluster, needs_kubernetes
@@ -137,6 +137,7 @@ def test_a_rebalancing_frees_what_it_has_planned_while_jobs_arrive(story, seed, 
     cluster = story(seed, strategy, "spread")
     library = ["--plugin-dir", cluster.plugins]
     advice = subprocess.check_output(cluster.command("scheduler", "advise", *library), text=True)
+    empty = {f"node-{number + 1}" for number in range(NODES)} - cluster.occupied()
     words = cluster.command("rebalance", *flags, *library, "--yes", "--json", "--probation=3s")
     with subprocess.Popen(words, stdout=subprocess.PIPE) as run:
         eventually(lambda: len(cluster.pods()) > len(cluster.earlier) or run.poll() is not None)
@@ -146,10 +147,10 @@ def test_a_rebalancing_frees_what_it_has_planned_while_jobs_arrive(story, seed, 
         result = json.loads(run.communicate(timeout=2 * PATIENCE_SECONDS)[0])
     freed = set(result["freedNodes"])
     assert not freed & cluster.occupied()
-    assert freed and freed == set(result["plan"]["freedNodes"]) and run.returncode == 0
+    assert freed - empty == set(result["plan"]["freedNodes"]) and empty < freed and run.returncode == 0
     assert cluster.marks() == (freed if flags else set(), set())
     cluster.assert_filter_is_obeyed()
-    assert re.search(r"martlet rebalance would free (\d+) of", advice)[1] == str(len(freed))
+    assert re.search(r"martlet rebalance would free (\d+) of", advice)[1] == str(len(freed - empty))
     advice = subprocess.check_output(cluster.command("scheduler", "advise", *library), text=True)
     assert freed <= set(re.search(r"no workload: (.*)\.", advice)[1].split(", "))
 
@@ -159,22 +160,55 @@ def test_a_node_that_a_pod_has_selected_meanwhile_is_neither_listed_nor_cordoned
     words = cluster.command("rebalance", "--cordon", "--yes", "--json", "--probation=3s")
     with subprocess.Popen(words, stdout=subprocess.PIPE) as run:
         node = min(eventually(lambda: cluster.marks()[1]))
-        cluster.add_job("backup", nodeSelector={"kubernetes.io/hostname": node})
+        cluster.add_job("backup", nodeSelector={"kubernetes.io/hostname": node}, tolerations=[{"operator": "Exists"}])
         freed = set(json.loads(run.communicate(timeout=2 * PATIENCE_SECONDS)[0])["freedNodes"])
-    assert not freed & cluster.occupied() and cluster.marks() == (freed, set())
+    assert node not in freed and not freed & cluster.occupied() and cluster.marks() == (freed, set())
 
 
-@pytest.mark.parametrize("problem", ["there is no strategy own", "another version", "omit --strategy"])
-def test_a_rebalancing_that_cannot_ask_the_filter_moves_nothing(story, tmp_path, problem):
+@pytest.mark.parametrize("problem", ["no library", "another version", "another strategy"])
+def test_a_rebalancing_obeys_a_filter_that_its_plan_does_not_know(story, tmp_path, problem):
     cluster = story(1, "own", "spread")
     flags = ["--plugin-dir", tmp_path]
     if problem == "another version":
         own_strategy.install(tmp_path)
-    elif problem == "omit --strategy":
+    elif problem == "another strategy":
         flags = ["--plugin-dir", cluster.plugins, "--strategy", "bin-packing"]
-    done = subprocess.run(cluster.command("rebalance", "--yes", *flags), capture_output=True, text=True)
-    assert done.returncode == 1 and done.stdout.startswith("No pod is moved") and problem in done.stdout
-    assert {pod["metadata"]["uid"] for pod in cluster.pods()} == cluster.earlier
+    words = cluster.command("rebalance", "--yes", "--json", "--probation=0s", *flags)
+    result = json.loads(subprocess.run(words, capture_output=True, timeout=3 * PATIENCE_SECONDS).stdout)
+    assert not set(result["freedNodes"]) & cluster.occupied() and result["downtime"] == []
+    eventually(lambda: sum(map(is_ready, cluster.pods())) == len(cluster.pods()) == len(cluster.earlier))
+    cluster.assert_filter_is_obeyed()
+
+
+@pytest.mark.parametrize("rule", ["profile", "failed filter"])
+def test_a_rebalancing_puts_no_pod_on_a_node_that_the_scheduler_forbids(tmp_path, rule):
+    """The forbidden node is the fullest, so a plan that does not know the rule packs the pods there."""
+    plugins = tmp_path / "plugins"
+    plugins.mkdir(0o755)
+    own_strategy.install(plugins, rejects="marked && (__builtin_trap(), 1)")
+    terms = {"nodeSelectorTerms": [{"matchExpressions": [{"key": own_strategy.MARK, "operator": "DoesNotExist"}]}]}
+    arguments = {"addedAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}
+    profile = {"schedulerName": "default-scheduler", "pluginConfig": [{"name": "NodeAffinity", "args": arguments}]}
+    kind = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
+    (tmp_path / "scheduler.json").write_text(json.dumps({**kind, "profiles": [profile]}))
+    flags = ["--config", str(tmp_path / "scheduler.json")] if rule == "profile" else []
+    cluster = Cluster(ControlPlane(tmp_path, "--simulated-nodes=4", "--plugin-dir", str(plugins), *flags).start())
+    cluster.await_nodes(4)
+    cluster.run("db", "1500m", kind="statefulsets")
+    [(_, forbidden)] = cluster.places()
+    for name in "abc":
+        cluster.run(name, "300m", kind="deployments")
+    cluster.must("PATCH", f"/api/v1/nodes/{forbidden}", {"metadata": {"labels": {own_strategy.MARK: "true"}}})
+    if rule == "failed filter":
+        cluster.must("PATCH", POLICY, {"spec": {"strategy": "own"}})
+        eventually(lambda: cluster.must("GET", POLICY)["status"]["active"]["id"] == "own")
+    pods, since = cluster.pods(), cluster.revision()
+    words = [BIN / "martlet", "rebalance", "--yes", "--json", "--probation=0s", "--kubeconfig"]
+    done = subprocess.run([*words, cluster.plane.kubeconfig], capture_output=True, timeout=3 * PATIENCE_SECONDS)
+    assert json.loads(done.stdout)["executed"] and forbidden in {pod["to"] for pod in json.loads(done.stdout)["pods"]}
+    eventually(lambda: sum(map(is_ready, cluster.pods())) == len(cluster.pods()) == 4)
+    assert [name for name, node in cluster.places() if node == forbidden] == ["db"]
+    cluster.assert_always_ready(pods, since)
 
 
 def test_a_node_with_work_of_a_low_priority_is_not_free(story):
@@ -189,20 +223,21 @@ def test_a_node_with_work_of_a_low_priority_is_not_free(story):
     assert freed and node not in freed
 
 
-def test_disable_eviction_accepts_the_downtime_of_a_drain_without_room(tmp_path):
+@pytest.mark.parametrize("flag", ["--allow-downtime", "--disable-eviction"])
+def test_a_flag_accepts_the_downtime_of_a_drain_without_room(tmp_path, flag):
     cluster = Cluster(ControlPlane(tmp_path, "--simulated-nodes", "1").start())
     cluster.await_nodes(1)
     cluster.run("dns", "10m", replicas=2, kind="deployments")
     words = [BIN / "martlet", "drain", "node-1", "--yes", "--json", "--kubeconfig", cluster.plane.kubeconfig]
     done = subprocess.run([*words, "--timeout=5s"], capture_output=True)
-    assert done.returncode == 1 and b"add --disable-eviction" in done.stderr
-    done = subprocess.run([*words, "--disable-eviction"], capture_output=True, timeout=3 * PATIENCE_SECONDS)
+    assert done.returncode == 1 and b"add --allow-downtime" in done.stderr
+    done = subprocess.run([*words, flag], capture_output=True, timeout=3 * PATIENCE_SECONDS)
     assert done.returncode == 0 and json.loads(done.stdout)["downtime"] == ["Deployment default/dns"]
     assert not any(pod["spec"].get("nodeName") for pod in cluster.pods())
 
 
 @pytest.mark.parametrize("flags", [[], ["--disable-eviction"]])
-def test_disable_eviction_is_not_suggested_for_a_pod_that_is_terminating(tmp_path, flags):
+def test_no_flag_is_suggested_for_a_pod_that_is_terminating(tmp_path, flags):
     cluster = Cluster(ControlPlane(tmp_path, "--simulated-nodes", "1").start())
     cluster.await_nodes(1)
     metadata = {"name": "held", "finalizers": ["example.com/hold"]}
@@ -211,4 +246,5 @@ def test_disable_eviction_is_not_suggested_for_a_pod_that_is_terminating(tmp_pat
     cluster.must("DELETE", "/api/v1/namespaces/default/pods/held")
     words = [BIN / "martlet", "drain", "node-1", "--yes", "--force", "--kubeconfig", cluster.plane.kubeconfig]
     done = subprocess.run([*words, "--timeout=3s", *flags], capture_output=True)
-    assert done.returncode == 1 and b"default/held" in done.stdout and b"--disable-eviction" not in done.stdout
+    assert done.returncode == 1 and b"default/held" in done.stdout
+    assert b"--disable-eviction" not in done.stdout and b"--allow-downtime" not in done.stdout

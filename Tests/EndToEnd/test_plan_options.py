@@ -64,11 +64,12 @@ def advise(plugins, *flags, stdin=""):
     ],
 )
 def test_advise_and_a_simulation_make_the_same_plan(plane, plugins, flag, options, freed):
-    flags = ["--json", "--allow=EmptyDir", "--max-usage-percent=100", flag]
+    flags = ["--json", "--allow=EmptyDir", "--max-usage-percent=100", "--no-survive-node-loss", flag]
     done = advise(plugins, "--kubeconfig", plane.kubeconfig, *flags)
     plan = json.loads(done.stdout)["strategies"][0]["plan"]
     assert len(plan.get("freedNodes", [])) == freed
-    body = {"spec": {"consolidate": {"options": {"allow": ["EmptyDir"], "maxUsagePercent": 100, **options}}}}
+    options = {"allow": ["EmptyDir"], "maxUsagePercent": 100, "surviveNodeLoss": False, **options}
+    body = {"spec": {"consolidate": {"options": options}}}
     eventually(lambda: send(plane, "POST", SIMULATIONS, body)[1]["status"].get("moves") == plan.get("moves"))
 
 

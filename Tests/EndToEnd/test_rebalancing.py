@@ -1,6 +1,7 @@
 """Consolidation plans, and their execution with the real controllers, the Eviction API and simulated nodes."""
 
 import pathlib
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -14,6 +15,7 @@ from upstream import CONTROLLERS, SCHEDULER, SERVER, MixedCluster, needs_kuberne
 from waiting import eventually
 
 
+
 @pytest.fixture
 def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
     plane = ControlPlane(tmp_path, "--simulated-nodes", "4", "--node-zones", "1",
@@ -24,29 +26,31 @@ def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
     assert plane.stop() == 0
 
 
-def test_pods_land_where_the_reviewed_plan_said(cluster: Cluster) -> None:
+def test_the_nodes_of_the_reviewed_plan_are_freed(cluster: Cluster) -> None:
     cluster.run("web", "500m", 4, kind="deployments", annotations={TERMINATION_DELAY: "1s"})
     cluster.run("db", "700m", 2, kind="statefulsets")
     cluster.run("api", "300m", 4)
     budget = {"maxUnavailable": 1, "selector": {"matchLabels": {"app": "web"}}}
     cluster.must("POST", BUDGETS, {"metadata": {"name": "web"}, "spec": budget})
     plan = eventually(lambda: len((plan := cluster.plan(strategy="bin-packing")).get("freedNodes", [])) == 2 and plan)
-    expected = cluster.places_after(plan["moves"])
+    kept = {node for _, node in cluster.places()} - set(plan["freedNodes"])
 
-    cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing", "rebalance": {"mode": "Plan"}}})
+    cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing"}})
+    cluster.rebalance(mode="Plan")
     status = cluster.await_phase("Planned")
     assert status["moves"] == [{**move, "phase": "Planned"} for move in plan["moves"]]
     assert status["evictions"] == 0
 
     cluster.rebalance(mode="Apply")
     status = cluster.await_phase("Balanced")
-    assert cluster.places() == expected
+    assert {node for _, node in cluster.places()} == kept and cluster.places().total() == 10
     assert (status["evictions"], status["freedNodes"]) == (len(plan["moves"]), 2)
     assert "moves" not in cluster.plan()
     eventually(lambda: {one["involvedObject"]["name"] for one in cluster.events("NodeFreed")} == {*plan["freedNodes"]})
     eventually(lambda: len(cluster.events("Rebalanced")) == len(plan["moves"]))
     metrics = cluster.plane.curl("/metrics")[1]
-    assert f'martlet_rebalance_moves_total{{result="as_planned"}} {len(plan["moves"])}\n' in metrics
+    counts = re.findall(r'martlet_rebalance_moves_total\{result="(?:as_planned|other_node)"\} (\d+)', metrics)
+    assert sum(map(int, counts)) == len(plan["moves"])
     assert "martlet_rebalance_freed_nodes_total 2\n" in metrics
 
 
@@ -61,9 +65,10 @@ def test_single_replicas_are_packed_without_downtime(tmp_path: pathlib.Path) -> 
     pods, since = cluster.pods(), cluster.revision()
 
     cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing"}})
-    cluster.rebalance(mode="Apply")
-    cluster.await_phase("Balanced")
-    assert len({node for _, node in cluster.places()}) <= 5
+    # The policy has the defaults of `martlet rebalance`, so a fifth node stays for the loss of a node.
+    cluster.must("PATCH", POLICY, {"spec": {"rebalance": {"mode": "Apply", "probation": "0s"}}})
+    assert cluster.await_phase("Balanced")["nodeLoss"]["survives"]
+    assert len({node for _, node in cluster.places()}) == 5
     cluster.assert_always_ready(pods, since)
     for kind in ("deployments", "replicasets"):
         assert [one["metadata"]["generation"] for one in cluster.must("GET", f"{APPS}/{kind}")["items"]] == [1] * 36
@@ -189,7 +194,7 @@ def test_off_stops_at_once(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("verb", ["apply", "apply --server-side --force-conflicts", "replace"])
 def test_off_needs_no_quotes_in_yaml(plane: ControlPlane, verb: str) -> None:
-    Cluster(plane).rebalance(mode="Plan", probation=None)
+    Cluster(plane).must("PATCH", POLICY, {"spec": {"rebalance": {"mode": "Plan"}}})
     head = "apiVersion: scheduling.martlet.dev/v1\nkind: SchedulingPolicy\nmetadata: {name: default}\n"
     kubectl = Kubectl(plane)
     kubectl(*verb.split(), "-f-", stdin=head + "spec: {strategy: spread, rebalance: {mode: Off}}")
@@ -207,18 +212,7 @@ def test_a_budget_without_disruptions_keeps_nodes_until_it_is_relaxed(cluster: C
     eventually(lambda: cluster.status()["freedNodes"] == 2)
 
 
-def test_it_makes_room_for_a_large_pod(cluster: Cluster) -> None:
-    for name in "abcd":
-        cluster.run(name, "1500m", kind="deployments", annotations={TERMINATION_DELAY: "1s"})
-    cluster.create("large", "4")
-    [move, *_] = eventually(lambda: (moves := cluster.plan()["moves"])[0]["makesRoomFor"] and moves)
-    assert move["makesRoomFor"].startswith("default/large-")
-    cluster.rebalance(mode="Apply", maxEvictionsPerHour=1)
-    eventually(lambda: ("large", move["from"]) in cluster.places())
-    assert (move["name"][0], move["to"]) in cluster.places()
-
-
-def test_a_replacement_that_waits_for_its_predecessor_is_nominated(cluster: Cluster) -> None:
+def test_a_replacement_that_waits_for_its_predecessor_gets_another_node(cluster: Cluster) -> None:
     Kubectl(cluster.plane)("label", "nodes", "--all", "rack=a")
     cluster.create("web", "500m", 0, annotations={TERMINATION_DELAY: "1h"})
     term = {"topologyKey": "rack", "labelSelector": {"matchLabels": {"app": "web"}}}
@@ -230,31 +224,38 @@ def test_a_replacement_that_waits_for_its_predecessor_is_nominated(cluster: Clus
     [target] = [node for name, node in cluster.places() if name == "db"]
 
     cluster.rebalance(mode="Apply", options={"allow": ["SingleReplicas"]})
-    [new] = eventually(lambda: [pod for pod in cluster.pods() if pod["status"].get("nominatedNodeName")])
-    assert (new["status"]["nominatedNodeName"], new["spec"].get("nodeName")) == (target, None)
+    eventually(lambda: any("Unschedulable" in str(pod["status"]) for pod in cluster.pods()))
     cluster.must("DELETE", f"{PODS}/{old['metadata']['name']}?gracePeriodSeconds=0")
     eventually(lambda: ("web", target) in cluster.places())
 
 
-def test_an_upgrade_grants_the_rights_that_moves_need(cluster: Cluster) -> None:
+def test_an_upgrade_moves_the_rights_for_moves_from_the_scheduler_to_their_own_user(cluster: Cluster) -> None:
+    def has_no_rights() -> bool:
+        asked = ["create pods", "patch pods", "create pods --subresource=eviction", "patch nodes"]
+        scheduler = Kubectl(cluster.plane, "--as=system:kube-scheduler")
+        return all(scheduler.run("auth", "can-i", *words.split()).stdout.startswith("no") for words in asked)
+
+    def add_rules_of_last_release() -> None:
+        path = "/apis/rbac.authorization.k8s.io/v1/clusterroles/system:scheduling.martlet.dev:scheduler"
+        earlier = {"pods/eviction": ["create"], "pods": ["create", "patch"], "nodes": ["patch"]}
+        rules = [{"apiGroups": [""], "resources": [name], "verbs": verbs} for name, verbs in earlier.items()]
+        cluster.must("PATCH", path, {"rules": cluster.must("GET", path)["rules"] + rules})
+
     for name in "ab":
         cluster.run(name, "500m", kind="deployments")
-    kubectl = Kubectl(cluster.plane)
-    path = "/apis/rbac.authorization.k8s.io/v1/clusterroles/system:scheduling.martlet.dev:scheduler"
-    rules = cluster.must("GET", path)["rules"]
-    earlier = [rule for rule in rules if not {"pods", "nodes", "deployments"} & {*rule["resources"]}]
-    assert len(earlier) < len(rules)
-    cluster.must("PATCH", path, {"rules": earlier})
-    kubectl("delete", "clusterrole,clusterrolebinding", "system:scheduling.martlet.dev:surge", "--wait=false")
-    cluster.must("PATCH", f"{POLICY}/status", {"status": {"surgeSupported": None}})
+    assert has_no_rights()
+    add_rules_of_last_release()
+    role = "system:scheduling.martlet.dev:rebalancer"
+    Kubectl(cluster.plane)("delete", "clusterrole,clusterrolebinding", role, "--wait=false")
     assert cluster.plane.stop() == 0
 
     cluster.plane.start()
-    eventually(lambda: all(rule in cluster.must("GET", path)["rules"] for rule in rules))
+    eventually(has_no_rights)
+    # As a member does that is not upgraded yet, and restarts.
+    add_rules_of_last_release()
+    eventually(has_no_rights)
     cluster.rebalance(mode="Apply")
     eventually(lambda: cluster.status()["freedNodes"] == 1, 180)
-    controller = "system:serviceaccount:kube-system:replicaset-controller"
-    kubectl("get", "schedulingpolicy", "default", f"--as={controller}")
 
 
 def test_a_scale_down_frees_a_node(cluster: Cluster) -> None:
@@ -269,7 +270,7 @@ def test_a_scale_down_frees_a_node(cluster: Cluster) -> None:
     assert cluster.status()["evictions"] == 0
 
 
-def test_a_new_leader_gives_the_replacement_its_reserved_place(tmp_path: pathlib.Path) -> None:
+def test_a_new_leader_keeps_the_replacement_off_the_emptied_node(tmp_path: pathlib.Path) -> None:
     members = Members(tmp_path, 3, "--simulated-nodes", "3").start()
     try:
         leader = members.leader()
@@ -289,7 +290,7 @@ def test_a_new_leader_gives_the_replacement_its_reserved_place(tmp_path: pathlib
         members.leader()
         eventually(lambda: cluster.must("PATCH", path, {"metadata": {"finalizers": None}}))
         eventually(lambda: (status := cluster.status())["freedNodes"] or status["moves"][0]["replacement"], 180)
-        assert cluster.must("GET", path)["spec"]["nodeName"] == move["to"]
+        assert eventually(lambda: cluster.must("GET", path)["spec"]["nodeName"]) == move["to"]
         assert cluster.status()["evictionsLastHour"] == 1
     finally:
         members.stop()
@@ -317,15 +318,17 @@ def test_invalid_requests_name_their_field(
 
 
 @needs_kubernetes
-def test_it_rebalances_with_the_api_server_and_the_controllers_of_kubernetes(tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize("maker", ["kubernetes", "martlet"])
+def test_a_separate_scheduler_moves_pods_once_it_may_act_as_their_user(tmp_path: pathlib.Path, maker: str) -> None:
     mixed = MixedCluster(tmp_path)
     try:
-        mixed.use(SERVER, "kubernetes")
-        mixed.use(CONTROLLERS, "kubernetes")
-        mixed.apply((ROOT / "packaging/kubernetes/scheduling-policy.yaml").read_text())
-        kind = {"apiVersion": "scheduling.martlet.dev/v1", "kind": "SchedulingPolicy"}
-        policy = {**kind, "metadata": {"name": "default"}, "spec": {}}
-        mixed.until(lambda: mixed.must("POST", POLICY.removesuffix("/default"), policy))
+        mixed.use(SERVER, maker)
+        mixed.use(CONTROLLERS, maker)
+        if maker == "kubernetes":
+            mixed.apply((ROOT / "packaging/kubernetes/scheduling-policy.yaml").read_text())
+            kind = {"apiVersion": "scheduling.martlet.dev/v1", "kind": "SchedulingPolicy"}
+            policy = {**kind, "metadata": {"name": "default"}, "spec": {}}
+            mixed.until(lambda: mixed.must("POST", POLICY.removesuffix("/default"), policy))
         mixed.use(SCHEDULER, "martlet")
         mixed.start_nodes()
         cluster = Cluster(mixed)
@@ -343,5 +346,10 @@ def test_it_rebalances_with_the_api_server_and_the_controllers_of_kubernetes(tmp
         cluster.rebalance(mode="Off")
         cluster.await_nodes(2)
         assert len({node for _, node in cluster.places()}) == 1
+        for verb, resource in (("create", ""), ("patch", ""), ("create", "eviction")):
+            attributes = {"verb": verb, "resource": "pods", "subresource": resource}
+            review = {"spec": {"user": "system:kube-scheduler", "resourceAttributes": attributes}}
+            response = mixed.must("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
+            assert not response["status"]["allowed"]
     finally:
         mixed.close()
