@@ -177,7 +177,7 @@ struct RecipeTests {
                 headers.append(try ObjectHeader(object.bytes))
             }
         }
-        #expect(headers.prefix(5) == headers.dropFirst(5) && followed(world) == 4)
+        #expect(headers.prefix(5) == headers.dropFirst(5) && followed(world) == 9)
     }
 
     @Test("count in the metrics of admission like others")

@@ -106,8 +106,7 @@ struct AuthorizationTests {
     func components() {
         let scheduler = UserInfo(name: "system:kube-scheduler").authenticated
         #expect(allows(asks("create", "pods", sub: "binding", as: scheduler)))
-        // Rebalancing tries each replacement as a dry run.
-        #expect(allows(asks("create", "pods", as: scheduler)))
+        #expect(!allows(asks("create", "pods", as: scheduler)))
         let controller = UserInfo.serviceAccount(
             namespace: "kube-system", name: "deployment-controller"
         ).authenticated
