@@ -69,8 +69,8 @@ extension ByteWriter {
     ) throws(Failure) {
         append(Envelope.magic)
         let typeMeta = beginField(1)
-        appendField(1, apiVersion)
-        appendField(2, kind)
+        appendField(1, apiVersion.wireBytes)
+        appendField(2, kind.wireBytes)
         endField(typeMeta)
         try appendField(2, bytesMin: bytesMin, content: body)
         appendField(3, "")
