@@ -199,10 +199,11 @@ def test_the_setting_takes_patterns(tmp_path):
 @pytest.mark.parametrize("name", ["charts/web/values.yaml", "charts/web/values-unused.yaml", "live/values.yaml"])
 def test_every_values_file_is_parsed(tmp_path, name):
     repository = Repository(tmp_path, {**chart("charts/web"), name: "port: 1\nport: 2"})
-    assert found(repository, ".") == [f"{name}:2 duplicate-field?"]
+    unused = [f"{name}:1 unchecked-file?"] if name.startswith("live") else []
+    assert found(repository, ".") == [*unused, f"{name}:2 duplicate-field?"]
     write(repository.root, {name: "port: 1\n host: a"})
     assert found(repository, ".") == [
-        f"{name}:2 " + ("build-failed" if name == "charts/web/values.yaml" else "syntax?")
+        f"{name}:2 " + ("build-failed" if name.startswith("charts") else "syntax?")
     ]
 
 
@@ -221,7 +222,7 @@ def test_a_repeated_key_in_a_kustomization_or_a_chart_is_reported(tmp_path):
 
 def test_a_changed_file_that_leads_to_no_object_is_named(tmp_path):
     unchecked = {
-        "web/values-live.yaml": "port: 1",
+        "live/values.yaml": "port: 1",
         "web/templates/off.yaml": "{{ if .Values.on }}a: b{{ end }}",
         "needy/values.yaml": "port: 1",
     }
@@ -232,7 +233,7 @@ def test_a_changed_file_that_leads_to_no_object_is_named(tmp_path):
         ["needy/Chart.yaml:1 not-rendered?", *(f"{name}:1 unchecked-file?" for name in unchecked)]
     )
     assert "skipped ./mkdocs.yml" in repository.run(*words).stderr
-    assert repository.run("--changed", "web/values-live.yaml", "--fail-on-unchecked").returncode == 1
+    assert repository.run("--changed", "live/values.yaml", "--fail-on-unchecked").returncode == 1
 
 
 def test_the_responses_in_tests_are_skipped(tmp_path):

@@ -59,7 +59,7 @@ private final class Example {
 
     func layout() throws -> Layout {
         var reader = ObjectFiles()
-        return try Layout([root.description], without: [], reader: &reader, options.settings, options.permissions)
+        return try Layout([root.description], without: [], reader: &reader, options)
     }
 }
 

@@ -110,6 +110,20 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     /// Returns the file's content as UTF-8.
     func read() throws(FileError) -> [UInt8] { Documents.utf8(try Files.read(description)) }
 
+    /// The keys that begin a line of a YAML file, even if it is a template or is broken.
+    var topKeys: Set<String> {
+        let lines: [ArraySlice<UInt8>] = isFile ? ((try? read()) ?? []).split(separator: UInt8(ascii: "\n")) : []
+        return Set(
+            lines.compactMap { line -> String? in
+                guard line.first.map({ Character(Unicode.Scalar($0)).isLetter }) == true,
+                    let colon = line.firstIndex(of: UInt8(ascii: ":"))
+                else { return nil }
+                return String(decoding: line[..<colon], as: UTF8.self)
+            })
+    }
+
+    var hasObjectKeys: Bool { topKeys.isSuperset(of: ["apiVersion", "kind"]) }
+
     /// Whether the file can be read and has one of the texts.
     func mentions(_ texts: String...) -> Bool {
         guard isFile, let bytes = try? read() else { return false }

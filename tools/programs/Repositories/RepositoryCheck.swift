@@ -20,6 +20,8 @@ package struct RepositoryCheck {
         package var ignoresNonManifests = false
         /// Whether values are printed even if git does not track their files.
         package var showsValues = false
+        /// Whether the user has named the namespace of ``validation``.
+        package var knowsNamespace = false
         var tracked = TrackedFiles()
         var allowsEmptyStreams = false
         /// Whether all units that can affect the checked ones are rendered.
@@ -192,21 +194,30 @@ package struct RepositoryCheck {
                 suggestion: "add it to the resources or patches, or delete it")
             results.add(Verdict(file: repository.names[entry.file], finding))
         }
-        if let changed { account(for: changed) }
+        account(for: changed)
     }
 
-    private mutating func account(for changed: [Path]) {
+    /// Reports the values files that no release uses, and the changed files that lead to no object.
+    private mutating func account(for changed: [Path]?) {
         let files = ChangedFiles(in: repository, for: repository.units.filter(\.isSelected))
         let reported = Set(results.reportedFiles.map { Path(resolving: $0) })
-        for file in changed where !file.isDirectory && !reported.contains(file) {
-            switch options.settings.excludes(file) ? .unused : files.use(of: file) {
+        let values: Set<Path> = repository.unusedValues
+        for file in changed ?? values.sorted(by: { $0.description < $1.description })
+        where !file.isDirectory && !reported.contains(file) {
+            var use: ChangedFiles.Use = options.settings.excludes(file) ? .unused : files.use(of: file)
+            if values.contains(file) {
+                use = .withoutObject(
+                    reason: "no release uses these values", remedy: ChangedFiles.remedy + ", or exclude the file there")
+            }
+            switch use {
             case .reachesObject, .inFailedUnit: break
-            case .unused: results.unrelatedFiles.append(repository.names[file])
-            case .withoutObject(let reason, let remedy):
+            case .withoutObject(let reason, let remedy)
+            where values.contains(file) || !files.readers(of: file).allSatisfy(\.isComponent):
                 let message = "leads to no checked object: \(reason)"
                 let finding = Finding(
                     rule: .uncheckedFile, severity: .warning, line: 1, message: message, suggestion: remedy)
                 results.add(Verdict(file: repository.names[file], finding))
+            case .unused, .withoutObject: results.unrelatedFiles.append(repository.names[file])
             }
         }
     }
@@ -252,10 +263,10 @@ package struct RepositoryCheck {
         let earlier = updates.first ?? [:]
         let included: [Manifest] = unit.manifests.filter { !results.excludes($0.origin.file, object: $0.identity) }
         try await definitions.provide(for: included + shared + updates.flatMap(\.values), in: unit.directory)
-        // Nothing replaces text in the output of Helm, and a named file is about to be applied.
+        // A script can replace text in a values file, but not in Helm's output. A named file is about to be applied.
         let check = ClusterCheck(
             validator: validator, namespace: namespace, variables: options.settings.variables,
-            guesses: unit.release == nil && !unit.isNamed)
+            guesses: (unit.release == nil || unit.release?.origin == .environment) && !unit.isNamed)
         var verdicts: [Verdict] = try await check.verdicts(
             for: unit.entries + shared.map { .success($0) }, previous: earlier)
         for round in updates.dropFirst() where !round.isEmpty {

@@ -19,8 +19,8 @@ struct RepositoryFlags: ParsableArguments {
     var kubernetesVersion: String?
     @Option(help: ArgumentHelp("The cluster's feature gates, such as HPAScaleToZero=true.", valueName: "gates"))
     var featureGates: [String] = []
-    @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace.")
-    var namespace = "default"
+    @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace. (default: default)")
+    var namespace: String?
     @Flag(help: "Download dependencies, charts, remote bases, and the schemas in the settings.")
     var allowNetwork = false
     @Flag(help: "Run helm and kustomize with plugins and without the sandbox. Only for repositories that you trust.")
@@ -38,6 +38,7 @@ struct RepositoryFlags: ParsableArguments {
         options.validation = try validation(options.settings)
         options.permissions.network = allowNetwork
         options.permissions.plugins = allowPlugins
+        options.knowsNamespace = namespace != nil
         options.showsValues = showValues
         options.schemas = schemas
         return options
@@ -45,7 +46,7 @@ struct RepositoryFlags: ParsableArguments {
 
     private func validation(_ file: RepositorySettings) throws -> Validator.Settings {
         var settings = Validator.Settings()
-        settings.namespace = namespace
+        if let namespace { settings.namespace = namespace }
         guard settings.setNodePorts(serviceNodePortRange) else {
             throw CommandError(.usage, "--service-node-port-range: write a range such as 30000-32767")
         }

@@ -22,7 +22,7 @@ struct ObjectComparison {
             place.shape = shape.member(key)
             if case .message = place.shape { place.keepsNull = false }
             if path.isEmpty, key == "stringData" { place.isHidden = true }
-            if case .message = shape, ["template", "initContainers", "webhooks"].contains(key) {
+            if case .message = shape, ["template", "initContainers", "env", "webhooks"].contains(key) {
                 place.keepsOrder = true
             }
             return place
@@ -54,7 +54,7 @@ struct ObjectComparison {
     /// Has the fields of a new object as they are written, without its kind and its name.
     init(adding new: ObjectVersion) {
         compare(ValueMap(), new.written, at: Place(shape: .unknown, keepsNull: ObjectIdentity(new.written).isCustom))
-        changes.removeAll { ["apiVersion", "kind", "metadata.name"].contains($0.path) }
+        changes.removeAll { ["apiVersion", "kind", "metadata.name", "metadata.namespace"].contains($0.path) }
     }
 
     private mutating func compare(_ before: Value?, _ after: Value?, at place: Place) {

@@ -31,9 +31,7 @@ struct ObjectVersion {
     private static func comparable(_ given: ValueMap) -> ValueMap {
         var object: ValueMap = given
         object["status"] = nil
-        object.remove(
-            ["namespace", "creationTimestamp", "resourceVersion", "uid", "generation", "managedFields"],
-            from: "metadata")
+        object.remove(["creationTimestamp", "generation"], from: "metadata")
         guard ObjectIdentity(object).qualifiedKind == "Secret" else { return object }
         for entry in object.map("stringData").entries {
             guard case .string(let text) = entry.value else { continue }

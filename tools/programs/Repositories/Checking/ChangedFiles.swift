@@ -16,7 +16,7 @@ struct ChangedFiles {
     private let sources: Set<Path>
     private let unrenderedSources: Set<Path>
 
-    private static let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
+    static let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
     private static let inputExtensions: Set<String> = ObjectFiles().extensions.union([
         "tpl", "tmpl", "gotmpl", "j2", "jinja", "jsonnet", "libsonnet", "cue", "k", "pkl", "dhall", "star", "env",
         "tgz",
@@ -37,8 +37,7 @@ struct ChangedFiles {
 
     /// Whether the name is that of a manifest, a values file, a template or a lock, also of another generator.
     static func mayBeInput(_ file: Path) -> Bool {
-        if file.parent.name == "workflows", file.parent.parent.name == ".github" { return false }
-        return inputNames.contains(file.name)
+        inputNames.contains(file.name)
             || file.name.lowercased().split(separator: ".").dropFirst().contains {
                 inputExtensions.contains(String($0))
             }
@@ -53,10 +52,7 @@ struct ChangedFiles {
         if sources.contains(file) { return .reachesObject }
         if unrenderedSources.contains(file) { return .inFailedUnit }
         let users: [Unit] = readers(of: file)
-        guard let first = users.first else {
-            let hasValues: Bool = file.exists && ValuesFiles.has(file)
-            return hasValues ? .withoutObject(reason: "no release uses these values", remedy: Self.remedy) : .unused
-        }
+        guard let first = users.first else { return .unused }
         if !file.exists || users.contains(where: { $0.hasErrors && !$0.isRendered }) { return .inFailedUnit }
         let title: String = first.title(repository.names)
         if !users.contains(where: \.isRendered) { return .withoutObject(reason: "\(title) is not rendered") }

@@ -32,6 +32,7 @@ struct Fragments {
         let reason: String
         var rule: Rule = .notRendered
         if !unit.kustomizations.isEmpty, isIncomplete || isRenamed {
+            if unit.isComponent { rule = .unlistedFile }
             reason = "the object is incomplete without its kustomization"
         } else if isPart, !unit.needsRendering, file.lineage.contains(where: kustomized.contains) {
             // Nothing applies such a file, so it is no error that it is not checked.

@@ -12,8 +12,8 @@ enum MissingValues {
     static func excuse(_ verdict: inout Verdict, of manifest: Manifest, in unit: Unit) {
         guard let release = unit.release, !verdict.findings.isEmpty else { return }
         let template = Path(resolving: manifest.origin.file)
-        guard release.mayLackValues || unit.missingDefaults.contains(where: { template.mentions(".Values.\($0).") })
-        else { return }
+        let lacksDefaults: Bool = unit.missingDefaults.contains { template.mentions(".Values.\($0).") }
+        guard release.mayLackValues || release.isOverridden || lacksDefaults else { return }
         let errors: [Int] = verdict.findings.indices.filter {
             verdict.findings[$0].severity == .error && rules.contains(verdict.findings[$0].rule)
         }
@@ -25,6 +25,13 @@ enum MissingValues {
             verdict.findings[index].severity = .warning
             verdict.findings[index].suggestion = "the chart may get other values when it is deployed"
         }
+        guard release.origin == .environment, let first = errors.first else { return }
+        verdict.isSkipped = true
+        verdict.findings.append(
+            Finding(
+                rule: .notRendered, severity: .warning, line: verdict.findings[first].line,
+                message: "not checked: the object lacks a value, which another values file may have",
+                suggestion: ChangedFiles.remedy))
     }
 
     private static func isUnset(_ finding: Finding, in manifest: Manifest) -> Bool {

@@ -22,7 +22,7 @@ package struct DiffReport {
     package var hasChanges: Bool { !units.isEmpty || !omissions.isEmpty }
     /// Whether a unit or a document of the current version could not be rendered or read, or a renderer is missing.
     package var hasFailed: Bool {
-        omissions.contains { $0.lacksRenderer || $0.isWhole && !$0.isRemote && $0.version == .current }
+        omissions.contains { $0.lacksRenderer || $0.isWhole && !$0.isExpected && $0.version == .current }
     }
     /// Lines that say why values are hidden.
     package var hints: [String] { Privacy.hints(Set(units.flatMap(\.privacies))) }

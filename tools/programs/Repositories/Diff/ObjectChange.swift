@@ -76,7 +76,7 @@ struct Omission: Hashable {
     let reason: String
     /// False if the rest of the unit is compared.
     let isWhole: Bool
-    /// Whether the cause is outside the repository, such as a chart that is not downloaded.
-    var isRemote = false
+    /// Whether the cause is no fault of the repository, such as a chart that is not downloaded.
+    var isExpected = false
     var lacksRenderer = false
 }

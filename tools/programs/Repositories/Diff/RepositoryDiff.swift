@@ -57,7 +57,7 @@ package struct RepositoryDiff {
         // Within a part of a repository, a unit can depend on a changed file outside of both trees.
         let isWhole: Bool = options.permissions.roots.contains(trees.current)
         let (current, previous) = try await versions(isWhole ? changed : nil, without: catalogs)
-        var comparison = UnitComparison(current, previous, options.settings)
+        var comparison = UnitComparison(current, previous, options)
         let report: DiffReport = try await RepositoryCheck.using(current, previous, sources, options) { check in
             try await comparison.report(&check)
         }

@@ -20,10 +20,10 @@ struct UncomparedFiles {
         let comparedOld = ChangedFiles(in: previous.repository, for: coverage.old)
         let reported = Set(report.omissions.map(\.file))
         var readers: [Path: [Unit]] = [:]
-        var changeCounts: [Unit.ID: Int] = [:]
+        var changes: [Unit.ID: [Path]] = [:]
         for file in files {
             readers[file] = releases(reading: file)
-            for unit in readers[file] ?? [] { changeCounts[unit.id, default: 0] += 1 }
+            for unit in readers[file] ?? [] { changes[unit.id, default: []].append(file) }
         }
         return files.sorted { $0.description < $1.description }.compactMap { file in
             let isInside: Bool =
@@ -37,7 +37,7 @@ struct UncomparedFiles {
             }
             let found: String? =
                 uses(comparedNew, comparedOld).contains(.reachesObject)
-                ? doubt(about: file, in: readers[file] ?? [], changeCounts) : self.reason(uses(new, old), file)
+                ? doubt(about: file, in: readers[file] ?? [], changes, report) : self.reason(uses(new, old), file)
             guard let reason = found else { return nil }
             return Omission(
                 version: file.exists ? .current : .previous, unit: current.names[file.parent],
@@ -51,7 +51,10 @@ struct UncomparedFiles {
         let use: ChangedFiles.Use? = uses.first
         if use == .inFailedUnit { return "its unit is not rendered" }
         if case .withoutObject(let reason, let remedy)? = use { return reason + (remedy.map { " (\($0))" } ?? "") }
-        guard ChangedFiles.mayBeInput(file) else { return nil }
+        let versions: [Path] = [file, previous.trees.previous(file)].filter(\.exists)
+        guard ChangedFiles.mayBeInput(file), versions.isEmpty || !versions.allSatisfy(OtherTools.owns(file:))
+        else { return nil }
+        if ValuesFiles.has(file) { return "no release uses these values (\(ChangedFiles.remedy))" }
         return
             "the changed file leads to no object (if nothing deploys it, exclude it in \(RepositorySettings.fileName))"
     }
@@ -69,21 +72,28 @@ struct UncomparedFiles {
 
     /// A chart can have branches that no rendering has taken.
     ///
-    /// - Parameter changeCounts: The number of changed files of each release.
-    private func doubt(about file: Path, in users: [Unit], _ changeCounts: [Unit.ID: Int]) -> String? {
+    /// - Parameter changes: The changed files of each release.
+    private func doubt(about file: Path, in users: [Unit], _ changes: [Unit.ID: [Path]], _ report: DiffReport)
+        -> String?
+    {
         guard !users.isEmpty else { return nil }
         let dependsOnCluster = "its effect may depend on the APIs, the objects or the releases of the cluster"
         if Chart.readsCluster(file) { return dependsOnCluster }
         let isMetadata: Bool = (Chart.lockNames + [Chart.fileName]).contains(file.name)
         let hasOwnEffect: Bool = users.contains { unit in
             guard let earlier = previous.unit(unit.id) else { return !previous.trees.previous(file).exists }
-            let isOnlyChange: Bool =
-                changeCounts[unit.id] == 1 && earlier.deployment?.definition == unit.deployment?.definition
-            return (isOnlyChange || isMetadata) && unit.manifests.map(\.bytes) != earlier.manifests.map(\.bytes)
+            let title: String = unit.title(current.names)
+            let shown: [ObjectChange] = report.units.filter { $0.title == title }.flatMap(\.objects)
+            if isMetadata { return !shown.isEmpty }
+            guard earlier.deployment?.definition == unit.deployment?.definition else { return false }
+            let others: [Path] = (changes[unit.id] ?? []).filter { $0 != file }
+            if others.isEmpty { return !shown.isEmpty }
+            return others.allSatisfy { Chart.isTemplate($0) && !$0.mentions("define ") }
+                && shown.contains { $0.file == current.names[file] && !file.mentions("BasePath") }
         }
         guard !hasOwnEffect else { return nil }
         if users.contains(where: \.isFallback) {
-            return "its effect may need other values than the defaults, and no deployment of the chart is known"
+            return "its effect may need other values than those in the chart (\(ChangedFiles.remedy))"
         }
         return users.contains { $0.chart?.mayReadCluster != false } ? dependsOnCluster : nil
     }

@@ -85,6 +85,7 @@ struct UnitComparison {
     private let renderer: Renderer
     private let previous: PreviousVersions
     private let settings: RepositorySettings
+    private let knowsNamespace: Bool
     private let old: Side
     private let new: Side
     /// The earlier objects that still exist.
@@ -95,10 +96,11 @@ struct UnitComparison {
     /// The units that the report covers, without the objects that it leaves to other units.
     private(set) var coverage: (old: [Unit], new: [Unit]) = ([], [])
 
-    init(_ current: Repository, _ previous: PreviousVersions, _ settings: RepositorySettings) {
+    init(_ current: Repository, _ previous: PreviousVersions, _ options: RepositoryCheck.Options) {
         renderer = current.renderer
         self.previous = previous
-        self.settings = settings
+        settings = options.settings
+        knowsNamespace = options.knowsNamespace
         var names: PathNames = current.names
         new = Side(current, .current, names: names)
         names.trees = previous.trees
@@ -142,9 +144,21 @@ struct UnitComparison {
         let isSubstitute: Bool = other.byID[id] == nil && other.replaced.contains(root) && !side.replaced.contains(root)
         // In a plain directory, that is decided for each file.
         guard unit.isSelected, !isSubstitute || !unit.needsRendering else { return false }
-        omissions += Self.omissions(of: unit, in: side)
+        // A component and a layer of values need not build alone.
+        let isPart: Bool =
+            unit.isComponent || unit.release?.origin == .environment && other.byID[id]?.isRendered != true
+        omissions += Self.omissions(of: unit, in: side, isExpected: (unit.isRemote || isPart) && !unit.hasErrors)
         guard unit.isAsApplied else { return false }
         if let counterpart = other.byID[id], !counterpart.isOutside { return counterpart.isAsApplied }
+        // The defaults of the other version need values, which does not remove or add their objects.
+        let siblings: [Unit] = other.units.filter { $0.release != nil && other.id($0.id).directory == id.directory }
+        if unit.release?.origin == .defaults, siblings.contains(where: { $0.release?.origin == .environment }) {
+            omissions.append(
+                Omission(
+                    version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
+                    reason: "the chart is not rendered with its defaults alone", isWhole: false))
+            return false
+        }
         let chain: [Unit.ID] = unit.ancestors.map(side.id)
         let failed: Unit? = chain.first(where: other.failed.contains).flatMap { other.byID[$0] }
         // An ApplicationSet that is no longer expanded may still have the Application.
@@ -158,7 +172,7 @@ struct UnitComparison {
         omissions.append(
             Omission(
                 version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
-                reason: "what deploys it cannot be rendered or read", isWhole: true, isRemote: cause.isRemote))
+                reason: "what deploys it cannot be rendered or read", isWhole: true, isExpected: cause.isRemote))
         return false
     }
 
@@ -183,11 +197,11 @@ struct UnitComparison {
     }
 
     /// The messages of errors and of tools are left out, since they can quote a Secret.
-    private static func omissions(of unit: Unit, in side: Side) -> [Omission] {
+    private static func omissions(of unit: Unit, in side: Side, isExpected: Bool) -> [Omission] {
         func omission(_ file: String, _ line: Int, _ reason: String, isWhole: Bool) -> Omission {
             Omission(
                 version: side.version, unit: unit.title(side.names), file: side.name(file), line: line, reason: reason,
-                isWhole: isWhole, isRemote: unit.isRemote && !unit.hasErrors, lacksRenderer: unit.lacksRenderer)
+                isWhole: isWhole, isExpected: isExpected, lacksRenderer: unit.lacksRenderer)
         }
         let remedy = "`martlet validate` has the details"
         var found: [Omission] = []
@@ -195,7 +209,7 @@ struct UnitComparison {
             let isFatal: Bool = !unit.isAsApplied && index == unit.notes.count - 1
             for finding in note.findings where finding.rule != .outsideFile {
                 let isShown: Bool =
-                    [.missingPath, .missingRenderer, .unsetVariable].contains(finding.rule)
+                    [.missingPath, .missingRenderer, .unsetVariable, .unlistedFile].contains(finding.rule)
                     || finding.rule == .notRendered && !(isFatal && unit.quotesTool)
                 let text = String(finding.message.trimmingPrefix("not checked: "))
                 let reason: String =
@@ -257,6 +271,11 @@ struct UnitComparison {
                 previousFile: moved)
             if let before = earlier[entry] {
                 try await addFields(to: &object, from: before, to: manifest, repetition: repetition, check.validator)
+                // Otherwise an object without a namespace goes wherever it is applied.
+                let isPlaced: Bool = knowsNamespace || unit.namespace != nil
+                if isPlaced || previous.key(of: manifest, in: unit).namespace.isEmpty {
+                    object.fields.removeAll { $0.path == "metadata.namespace" }
+                }
                 guard !object.fields.isEmpty || moved != nil else {
                     omissions += object.randomFields.map {
                         let reason = "\($0) of \(object.identity.title) differs in every rendering"

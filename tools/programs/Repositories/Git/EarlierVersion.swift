@@ -73,6 +73,7 @@ package struct EarlierVersion {
         var options: RepositoryCheck.Options = given
         let trees = Trees(of: paths, previous: Path(resolving: name))
         await options.tracked.add(around: [name], environment: options.environment)
+        options.tracked.trees = trees
         let ignored: Set<Path> = await ignoredPaths(trees, options)
         let missing: [Path] = try missingInputs(among: ignored, trees, options)
         guard !missing.isEmpty else {
@@ -91,6 +92,7 @@ package struct EarlierVersion {
             await options.tracked.add(from: Git(root: trees.previous, environment: options.environment), at: copy)
         }
         let copied = Trees(current: trees.current, previous: copy)
+        options.tracked.trees = copied
         try share(missing, copied)
         return EarlierVersion(trees: copied, original: trees.previous, ignored: ignored, options: options)
     }
@@ -107,15 +109,17 @@ package struct EarlierVersion {
         throws -> [Path]
     {
         guard !ignored.isEmpty else { return [] }
-        var permissions = Permissions()
-        permissions.permitReading(around: [trees.current, trees.previous])
-        let earlier: RepositorySettings = options.settings.moved(toPreviousOf: trees)
+        var current: RepositoryCheck.Options = options
+        current.permissions = Permissions()
+        current.permissions.permitReading(around: [trees.current, trees.previous])
+        var earlier: RepositoryCheck.Options = current
+        earlier.settings = options.settings.moved(toPreviousOf: trees)
         let read: [Path] =
-            try inputs(below: trees.current, without: trees.previous, options.settings, permissions)
-            + inputs(below: trees.previous, without: trees.current, earlier, permissions).map { trees.current($0) }
+            try inputs(below: trees.current, without: trees.previous, current)
+            + inputs(below: trees.previous, without: trees.current, earlier).map { trees.current($0) }
         let shared: [Path] = ignored.flatMap { path -> [Path] in
             // Flux and Argo CD can name any YAML file. It must not pass for a plain manifest of the earlier version.
-            let mayBeNamed: Bool = path.isYAML && Exclusion.gitIgnores(trees.previous(path), permissions)
+            let mayBeNamed: Bool = path.isYAML && Exclusion.gitIgnores(trees.previous(path), current.permissions)
             // Of an ignored directory, only what is read counts.
             return mayBeNamed || read.contains { $0.contains(path) } ? [path] : read.filter(path.contains)
         }
@@ -126,12 +130,12 @@ package struct EarlierVersion {
         }.sorted { $0.description < $1.description }
     }
 
-    private static func inputs(
-        below root: Path, without other: Path, _ settings: RepositorySettings, _ permissions: Permissions
-    ) throws -> [Path] {
+    private static func inputs(below root: Path, without other: Path, _ options: RepositoryCheck.Options) throws
+        -> [Path]
+    {
         var reader = ObjectFiles()
         reader.skipsIgnored = true
-        let layout = try Layout([root.description], without: [other], reader: &reader, settings, permissions)
+        let layout = try Layout([root.description], without: [other], reader: &reader, options)
         let kustomizations: [Path] = layout.kustomizations.values.flatMap { $0.inputs + $0.children + [$0.file] }
         let all: [Path] = kustomizations + layout.charts.all.map(\.directory) + layout.units.flatMap(\.inputs)
         return all.filter(root.contains)

@@ -2,15 +2,20 @@
 struct TrackedFiles: Sendable {
     /// Also has the directories above the files.
     private var paths: Set<Substring> = []
+    /// Set if the earlier version may be outside of git.
+    var trees: Trees?
 
     /// Adds the files of a work tree.
     ///
     /// - Parameter place: The work tree, or a copy of it.
     mutating func add(from git: Git, at place: Path) async {
         // git-crypt and similar tools encrypt through a filter.
-        for name in await git.files("--recurse-submodules", "--", ":(attr:!filter)") {
-            var path = Substring("\(place)/\(name)")
+        for entry in await git.files("-v", "--recurse-submodules", "--", ":(attr:!filter)") {
+            let file = "\(place)/\(String(decoding: entry.utf8.dropFirst(2), as: UTF8.self))"
+            var path = Substring(file)
             while paths.insert(path).inserted, let slash = path.lastIndex(of: "/") { path = path[..<slash] }
+            // With skip-worktree or assume-unchanged, git does not look at the content.
+            if entry.first == "S" || entry.first?.isLowercase == true { paths.remove(file[...]) }
         }
     }
 
@@ -22,6 +27,9 @@ struct TrackedFiles: Sendable {
     }
 
     func contains(_ path: Path) -> Bool { paths.contains(path.description[...]) }
+
+    /// Whether a path or its current version is a part of the repository, which says nothing about its values.
+    func knows(_ path: Path) -> Bool { contains(path) || trees.map { contains($0.current(path)) } == true }
 
     /// Returns a file that the rendering of a unit can read, and that git does not track.
     func untrackedInput(of unit: Unit, _ charts: LocalCharts) -> Path? {

@@ -5,7 +5,7 @@ struct Release: Hashable, Sendable {
     enum Origin: Hashable, Sendable {
         /// Nothing says how the chart is deployed.
         case defaults
-        /// A `values-*.yaml` of a chart that installs other charts, and that nothing deploys.
+        /// A file such as `values-live.yaml` in a chart that nothing deploys. It may be one of several layers.
         case environment
         /// A `ci/*values.yaml`.
         case test
@@ -38,6 +38,8 @@ struct Release: Hashable, Sendable {
     var kubernetesVersion: String?
     /// Whether the chart may get further values when it is deployed.
     var mayLackValues = false
+    /// Whether the chart has values files that may fill the gaps in these defaults.
+    var isOverridden = false
     /// Whether some values come from a Secret, so that any rendered field can have one.
     var hasSecretValues = false
 

@@ -59,7 +59,11 @@ extension Renderer {
     func failure(_ message: ToolMessage, of all: [Kustomization]) -> any Error {
         if let withheld = withheld(message) { return withheld }
         if message.cause == .missingPart, all[0].isComponent {
-            return Withheld(message, remedy: "include the component in a kustomization")
+            // Nothing applies a component alone, so it is no error that it is not checked.
+            let finding = Finding(
+                rule: .unlistedFile, severity: .warning, line: 1,
+                message: "not checked: the component does not build alone, and no kustomization here includes it")
+            return Broken(findings: [Verdict(file: names[all[0].file], finding)])
         }
         if message.cause == .missingPart, all.contains(where: { !$0.omissions.isEmpty }) {
             return Withheld(message, remedy: "it may need the parts that are left out")

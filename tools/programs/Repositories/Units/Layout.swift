@@ -15,14 +15,15 @@ struct Layout {
 
     /// - Parameter others: Directories that are not entered, unless they are named.
     init(
-        _ paths: [String], without others: [Path], reader: inout ObjectFiles, _ settings: RepositorySettings,
-        _ permissions: Permissions
+        _ paths: [String], without others: [Path], reader: inout ObjectFiles, _ options: RepositoryCheck.Options
     ) throws(InputError) {
+        let (settings, permissions) = (options.settings, options.permissions)
         let names = PathNames(paths)
         var charts: [Chart] = []
         var directories: [Path] = []
         var outside: [String] = []
         var vendoredCount = 0
+        var hidden: [String] = []
         func permits(_ name: String) -> Bool {
             let directory = Path(resolving: name)
             guard !others.contains(directory) || names.directories.contains(directory) else { return false }
@@ -32,7 +33,7 @@ struct Layout {
             }
             return true
         }
-        let found: [InputFile] = try reader.files(at: paths) { name, entries in
+        func enters(_ name: String, _ entries: [String]) -> Bool {
             guard permits(name) else { return false }
             let directory = Path(resolving: name)
             guard !charts.contains(where: { $0.owns(directory) }) else { return true }
@@ -42,9 +43,21 @@ struct Layout {
             }
             if entries.contains(Chart.fileName), let chart = Chart(in: directory, permissions) { charts.append(chart) }
             if entries.contains(where: Kustomization.fileNames.contains) { directories.append(directory) }
+            for entry in entries.sorted() where entry.hasPrefix(".") {
+                let path: Path = directory.appending(entry)
+                guard options.tracked.knows(path), !names.directories.contains(path), !path.isLink,
+                    path.isDirectory || path.isYAML && path.hasObjectKeys
+                else { continue }
+                hidden.append(name + (name.hasSuffix("/") ? "" : "/") + entry)
+            }
             return true
-        } following: {
-            permits($0)
+        }
+        var found: [InputFile] = try reader.files(at: paths, entering: enters, following: permits)
+        // The reader skips all hidden paths, also those that git tracks.
+        while let name = hidden.popLast() {
+            reader.skipped.counts[.hidden] = reader.skipped.counts[.hidden].flatMap { $0 > 1 ? $0 - 1 : nil }
+            let inner: [InputFile] = try reader.files(at: [name], entering: enters, following: permits)
+            found += inner.map { InputFile($0.path, isNamed: false) }
         }
         for _ in 0..<vendoredCount { reader.skipped.add(.vendored) }
         self.charts = LocalCharts(all: charts, permissions: permissions)
@@ -72,7 +85,7 @@ struct Layout {
         for chart in charts where !chart.isLibrary && !settings.excludes(chart.file) {
             let definitions = files.filter { chart.owns($0.path) && $0.path.parent.name == "crds" }
             let own = releases.filter { $0.release.chart == chart.directory }
-            add(chart, own.isEmpty ? fallbacks(of: chart, settings) : own, definitions.map(\.input), settings)
+            add(chart, own.isEmpty ? fallbacks(of: chart, besides: used) : own, definitions.map(\.input), settings)
         }
         let plain = files.filter { file in
             !file.input.isNamed && !used.contains(file.path) && !charts.contains { $0.owns(file.path) }
@@ -109,15 +122,21 @@ struct Layout {
         }
     }
 
-    /// A chart that installs the others is itself installed by hand, with the values of an environment.
-    private func fallbacks(of chart: Chart, _ settings: RepositorySettings) -> [(variant: String, release: Release)] {
-        let environments: [Path] = chart.otherValues.filter { !settings.excludes($0) }
-        guard !environments.isEmpty, chart.templates.contains(where: Deployments.mayInstallCharts) else {
-            return [("defaults", Release(chart: chart.directory))]
+    /// The defaults, and each values file in the chart's directory. A chart that installs others needs such a file.
+    private func fallbacks(of chart: Chart, besides used: Set<Path>) -> [(variant: String, release: Release)] {
+        let inner: [Path] = charts.all.map(\.directory).filter { $0 != chart.directory && chart.directory.contains($0) }
+        let candidates: [Path] = dataFiles.filter { file in
+            chart.directory.contains(file) && !chart.hasStandardPart(file) && !used.contains(file)
+                && !inner.contains { $0.contains(file) }
         }
-        return environments.map {
-            ($0.name, Release(chart: chart.directory, origin: .environment, values: [$0], mayLackValues: true))
-        }
+        let tests: [Path] = chart.testValues
+        let environments: [(variant: String, release: Release)] = ValuesFiles.find(among: candidates, for: [chart])
+            .filter { !tests.contains($0) && ValuesFiles.isReadable($0) }.map { file in
+                let release = Release(chart: chart.directory, origin: .environment, values: [file], mayLackValues: true)
+                return (file.relative(to: chart.directory), release)
+            }
+        if !environments.isEmpty, chart.templates.contains(where: Deployments.mayInstallCharts) { return environments }
+        return [("defaults", Release(chart: chart.directory, isOverridden: !environments.isEmpty))] + environments
     }
 
     private mutating func add(
@@ -131,6 +150,7 @@ struct Layout {
             release.origin = .test
             release.values = [file]
             release.mayLackValues = false
+            release.isOverridden = false
             variants.append(("ci/\(file.name)", release))
         }
         for (name, release) in variants {

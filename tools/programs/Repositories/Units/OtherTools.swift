@@ -13,6 +13,34 @@ enum OtherTools {
     private static let builtInKinds = Set(Schema.resourceTypes.map(\.kind))
     private static let builtInGroups = Set(Schema.resourceTypes.map(\.group) + ["extensions"]).subtracting([""])
 
+    /// How the names of files begin that configure tools which deploy nothing to Kubernetes, without a leading dot.
+    private static let fileNames: [String] = [
+        "docker-compose", "compose.", "renovate", "dependabot.", "package.json", "package-lock.", "pnpm-", "tsconfig",
+        "jsconfig", "composer.", "eslintrc", "prettierrc", "markdownlint", "yamllint", "golangci", "goreleaser",
+        "pre-commit-", "mkdocs.", "readthedocs.", "codecov.", "devcontainer.", "openapi.", "swagger.", "artifacthub-",
+        "release-please-", "releaserc", "ct.yaml", "cr.yaml", "gitlab-ci.", "travis.",
+    ]
+
+    /// Whether the name of a file is that of another tool's configuration, and its content does not contradict that.
+    static func isConfiguration(_ file: Path) -> Bool {
+        let isOfGitHub: Bool =
+            ["workflows", "ISSUE_TEMPLATE"].contains(file.parent.name) && file.parent.parent.name == ".github"
+        let name: Substring = file.name.trimmingPrefix(".")
+        return isOfGitHub
+            || fileNames.contains { name.hasPrefix($0) } && !ValuesFiles.has(file)
+                && !file.mentions("apiVersion")
+    }
+
+    /// Whether all that a file has is known to belong to other tools.
+    static func owns(file: Path) -> Bool {
+        if isConfiguration(file) { return true }
+        guard file.isFile, !Kustomization.fileNames.contains(file.name), let bytes = try? file.read() else {
+            return false
+        }
+        let entries: [ManifestReader.Entry] = ManifestReader.read(bytes, file: file.name)
+        return !entries.isEmpty && entries.allSatisfy { $0.manifest.map(owns(_:)) == true }
+    }
+
     static func owns(_ manifest: Manifest) -> Bool {
         let identity: ObjectIdentity = manifest.identity
         if manifest.outline?["metadata"]?["annotations"]?["config.kubernetes.io/local-config"]?.text == "true" {

@@ -49,8 +49,7 @@ struct Repository {
         self.options = options
         names = PathNames(paths)
         reader.skipsIgnored = true
-        layout = try Layout(
-            paths, without: PathNames(others).directories, reader: &reader, options.settings, options.permissions)
+        layout = try Layout(paths, without: PathNames(others).directories, reader: &reader, options)
         excludedCount = layout.excludedCount
         units = layout.units
         graph = IncludeGraph(layout)
@@ -106,6 +105,18 @@ struct Repository {
             return Unit(
                 source: .kustomization(all), directory: one.directory, variant: "kustomization", isIncluded: true)
         }
+    }
+
+    /// The values files in the named directories that no release and no kustomization names.
+    var unusedValues: Set<Path> {
+        let all: [Unit] = units + outsideUnits
+        let sources: [Path] = Set(all.flatMap { $0.entries.map(\.file) }).map { Path(resolving: $0) }
+        let used: Set<Path> = graph.targets(of: .input).union(graph.targets(of: .test))
+            .union(wholeGraph?.targets(of: .input) ?? []).union(all.flatMap(\.inputs) + sources)
+        let others: [Path] = layout.dataFiles.filter { file in
+            !used.contains(file) && names.directories.contains { $0.contains(file) }
+        }
+        return Set(ValuesFiles.find(among: others, for: wholeLayout.charts.all))
     }
 
     /// Returns why the values of a file of a unit are not printed, if they are not.

@@ -18,7 +18,7 @@ struct Surroundings {
         reader.skipsIgnored = true
         let layout = try Layout(
             [root.relative(to: Path(resolving: "."))], without: PathNames(others).directories, reader: &reader,
-            options.settings, options.permissions)
+            options)
         let graph = IncludeGraph(layout)
         self.layout = layout
         self.graph = graph

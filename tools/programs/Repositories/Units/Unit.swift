@@ -81,6 +81,8 @@ struct Unit: Sendable {
     var isNamed: Bool { if case .named = source { true } else { false } }
     var kustomizations: [Kustomization] { if case .kustomization(let all) = source { all } else { [] } }
     var needsRendering: Bool { deployment != nil || release != nil || !kustomizations.isEmpty }
+    /// Whether the unit is a component that no kustomization includes. Nothing applies it alone.
+    var isComponent: Bool { deployment == nil && kustomizations.first?.isComponent == true }
     var isUnavailable: Bool { if case .unavailable = source { true } else { false } }
     /// Whether the repository lacks something that is needed to render any of its objects.
     var isRemote: Bool { if case .remoteChart = source { true } else { isUnavailable } }

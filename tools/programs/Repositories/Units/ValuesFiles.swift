@@ -9,6 +9,29 @@ enum ValuesFiles {
         file.isYAML && (file.name.contains("values") || file.parent.name == "values")
     }
 
+    /// Returns the files that have values and that no chart reads by itself.
+    ///
+    /// Either the name of a file says so, or most of its keys are in the defaults of one of the charts.
+    static func find(among files: [Path], for charts: [Chart]) -> [Path] {
+        let defaults: [Set<String>] = charts.map { chart in
+            chart.valuesFile.topKeys.union(chart.dependencies.flatMap { [$0.text("name"), $0.text("alias")] })
+        }
+        return files.filter { file in
+            guard file.isYAML, !OtherTools.isConfiguration(file) else { return false }
+            let keys: Set<String> = charts.isEmpty ? [] : file.topKeys
+            guard has(file) || defaults.contains(where: { $0.intersection(keys).count * 2 > keys.count }),
+                !file.hasObjectKeys
+            else { return false }
+            return Chart.leavesUnread(file) || !file.parent.lineage.contains { $0.appending(Chart.fileName).isFile }
+        }
+    }
+
+    /// False if another tool has to decrypt or expand the file before Helm gets it.
+    static func isReadable(_ file: Path) -> Bool {
+        guard !file.topKeys.contains("sops"), let bytes = try? file.read() else { return false }
+        return (try? ConfigurationFile(whole: bytes)) != nil || !TemplateText.explainsSyntaxError(in: bytes)
+    }
+
     /// Returns the invalid YAML and the repeated keys.
     ///
     /// - Parameter deployed: The values files that Flux and Argo CD give to charts from elsewhere.

@@ -1,0 +1,105 @@
+"""martlet validate and martlet diff pass over no tracked input, and are not blocked by what nothing applies."""
+
+import shutil
+
+import pytest
+
+from repositories import Checkout, chart, git, manifest, needs_landlock, needs_renderers, service, write
+
+pytestmark = [needs_renderers, needs_landlock]
+
+
+@pytest.mark.parametrize("name", ["values-live.yaml", "live-values.yaml", "live.yaml", "envs/live/values.yaml"])
+def test_each_values_file_of_a_chart_is_a_release(tmp_path, name):
+    checkout = Checkout(tmp_path, {**chart("web"), f"web/{name}": "port: 81"})
+    assert checkout.findings(".") == []
+    write(checkout.root, {f"web/{name}": "port: 80000"})
+    for words in (["."], ["--changed", f"web/{name}"]):
+        assert checkout.findings(*words) == ["web/templates/service.yaml:7 invalid-value"]
+    done = checkout.diff()
+    assert "80000" in done.stdout and "not compared" not in done.stdout
+
+
+@pytest.mark.parametrize("name", ["live/values.yaml", "envs/live.yaml"])
+def test_values_that_no_release_uses_are_not_checked(tmp_path, name):
+    checkout = Checkout(tmp_path, {**chart("web"), name: "port: 81"})
+    assert checkout.findings(".") == checkout.findings("--changed", name) == [f"{name}:1 unchecked-file"]
+    write(checkout.root, {".martlet.yaml": f"charts: [{{path: web, values: {name}}}]"})
+    assert checkout.findings(".") == []
+
+
+@pytest.mark.parametrize("port", ["{{ .Values.port }}", '{{ required "set it" .Values.port }}'])
+def test_a_layer_of_values_is_not_checked_and_defaults_may_have_gaps(tmp_path, port):
+    files = chart("web", "a: 1", service=service(port=port))
+    checkout = Checkout(tmp_path, {**files, "web/values-live.yaml": "port: 81"})
+    assert checkout.run(".").returncode == 0
+    write(checkout.root, {"web/values-large.yaml": "a: 2"})
+    git(checkout.root, "add", ".")
+    assert [line.split()[1] for line in checkout.findings(".") if not line.endswith("?")] == ["not-rendered"]
+    assert checkout.diff().returncode == 1
+
+
+def test_ignored_values_are_no_release(tmp_path):
+    checkout = Checkout(tmp_path, {**chart("web"), ".gitignore": "*local*", "web/values-local.yaml": "port: 80000"})
+    assert checkout.findings(".") == []
+
+
+def test_tracked_hidden_paths_are_read(tmp_path):
+    hidden = {**chart(".helm/web", "port: 80000"), ".k8s/.a/a.yaml": service(port=80000), ".b.yaml": service(port=80000)}
+    checkout = Checkout(tmp_path, {**hidden, ".drone.yml": "kind: pipeline\nname: a"})
+    shutil.copytree(checkout.root, tmp_path / "copy", ignore=shutil.ignore_patterns(".git"))
+    write(checkout.root, {".cache/a.txt": ""})
+    names = [".b.yaml", ".helm/web/templates/service.yaml", ".k8s/.a/a.yaml"]
+    assert checkout.findings(".") == [f"{name}:7 invalid-value" for name in names]
+    assert checkout.diff().returncode == checkout.diff("--previous", tmp_path / "copy").returncode == 0
+    write(checkout.root, {".cache/a.yaml": service(port=80000)})
+    assert len(checkout.findings(".")) == len(names)
+
+
+@pytest.mark.parametrize("line", ["namespace: default", 'resourceVersion: "1"', "uid: a"])
+def test_metadata_that_affects_an_apply_is_a_change(tmp_path, line):
+    checkout = Checkout(tmp_path, {"a.yaml": manifest("ConfigMap", "a")})
+    write(checkout.root, {"a.yaml": manifest("ConfigMap", "a", f"  {line}")})
+    assert f"+   metadata.{line.split(':')[0]}" in checkout.diff().stdout
+    assert checkout.diff("--namespace", "default").returncode == (0 if "namespace" in line else 1)
+
+
+def test_other_bytes_do_not_prove_that_a_template_is_compared(tmp_path):
+    template = service(port="{{ if .Values.ha }}443{{ else }}80{{ end }}")
+    checkout = Checkout(tmp_path, chart("web", a=template, b=service("b")))
+    write(checkout.root, {"web/templates/a.yaml": template.replace("443", "8443") + "    protocol: TCP\n"})
+    assert "not compared: ./web/templates/a.yaml" in checkout.diff().stdout
+    write(checkout.root, {"web/templates/a.yaml": service(port=81), "web/templates/b.yaml": service("b", 81)})
+    assert "not compared" not in checkout.diff().stdout
+
+
+@pytest.mark.parametrize("flag", ["--skip-worktree", "--assume-unchanged"])
+def test_what_git_does_not_look_at_is_hidden(tmp_path, flag):
+    checkout = Checkout(tmp_path, chart("web", "a: b", a=manifest("ConfigMap", "a", "data: {a: {{ .Values.a }} }")))
+    git(checkout.root, "update-index", flag, "web/values.yaml")
+    write(checkout.root, {"web/values.yaml": "a: hunter2"})
+    done = checkout.diff()
+    assert "data.a: (hidden)" in done.stdout and "hunter2" not in done.stdout + done.stderr
+
+
+def test_an_unused_component_blocks_nothing(tmp_path):
+    component = "apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\npatches: [{path: a.yaml}]"
+    checkout = Checkout(tmp_path, {"a.yaml": service(), "part/kustomization.yaml": component, "part/a.yaml": service()})
+    write(checkout.root, {"part/a.yaml": service(port=81)})
+    assert checkout.findings(".") == ["part/kustomization.yaml:1 unlisted-file?"]
+    assert checkout.run("--changed", "part/a.yaml").returncode == 0
+    done = checkout.diff()
+    assert done.returncode == 1 and "not compared: ./part/a.yaml" in done.stdout
+
+
+def test_the_documents_of_other_tools_are_no_change(tmp_path):
+    def files(word):
+        return {
+            "renovate.json": f'{{"a": "{word}"}}',
+            "docker-compose.yml": f"services: {word}",
+            "catalog-info.yaml": manifest("Component", word, "spec: {}", "backstage.io/v1alpha1"),
+        }
+
+    checkout = Checkout(tmp_path, {"a.yaml": service(), **files("a")})
+    write(checkout.root, files("b"))
+    assert checkout.diff().returncode == 0
