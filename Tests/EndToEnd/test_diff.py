@@ -41,7 +41,7 @@ def test_spelling_and_defaults_are_no_change(tmp_path):
                 "revisionHistoryLimit: 10",
             ),
             "service.yaml": ports % "{name: b, port: 2, protocol: TCP}, {name: a, port: 1, targetPort: 1}",
-            "secret.yaml": manifest("Secret", "key", "  namespace: default\ntype: Opaque\ndata: {a: dGV4dA==}"),
+            "secret.yaml": manifest("Secret", "key", "type: Opaque\ndata: {a: dGV4dA==}"),
             "boat.yaml": boat(rest="spec: {sails: 2}"),
             "claim.yaml": CLAIM.replace("1Gi", "1073741824"),
         },

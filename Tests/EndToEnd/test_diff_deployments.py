@@ -35,7 +35,7 @@ def remote(url, version, name="web"):
 
 
 def test_changed_files_that_lead_to_no_object_are_named(tmp_path):
-    named = [".hidden/a.yaml", "helmfile.d/live.yaml.gotmpl", "lib/a.libsonnet", "web/values/live.yaml"]
+    named = [".hidden/a.yaml", "helmfile.d/live.yaml.gotmpl", "lib/a.libsonnet", "values/live.yaml"]
     silent = ["README.md", ".github/workflows/ci.yml", "mkdocs.yml", "build/a.json"]
     guarded = '{{ if .Capabilities.APIVersions.Has "a/v1" }}%s{{ end }}\n' + service()
     old = {**chart("web", a=guarded % "a"), "gone.yaml": "a: 1", ".gitignore": "build/"}

@@ -103,3 +103,11 @@ def test_the_documents_of_other_tools_are_no_change(tmp_path):
     checkout = Checkout(tmp_path, {"a.yaml": service(), **files("a")})
     write(checkout.root, files("b"))
     assert checkout.diff().returncode == 0
+
+
+def test_the_namespace_of_a_release_is_not_guessed(tmp_path):
+    files = chart("web", a=manifest("ConfigMap", "a", "  namespace: {{ .Release.Namespace }}"))
+    checkout = Checkout(tmp_path, {**files, ".martlet.yaml": "charts: [{path: web}]"})
+    write(checkout.root, {"web/templates/a.yaml": manifest("ConfigMap", "a", "  namespace: default")})
+    assert "may depend on the namespace" in checkout.diff().stdout
+    assert checkout.diff("--namespace", "default").returncode == 0

@@ -125,7 +125,7 @@ def test_rendered_applications_deploy_charts_for_each_environment(tmp_path):
     assert found(repository, "--changed", "charts/web/values-live.yaml", "root/values-live.yaml") == []
     assert found(repository, "--changed", "root/templates/web.yaml") == [PORT]
     write(repository.root, {".martlet.yaml": "charts: [{path: root, values: root/values-live.yaml}]"})
-    assert found(repository, ".") == []
+    assert found(repository, ".") == [f"{name}/values-test.yaml:1 unchecked-file?" for name in ("charts/web", "root")]
 
 
 def test_values_that_only_the_cluster_has_excuse_what_is_missing(tmp_path):

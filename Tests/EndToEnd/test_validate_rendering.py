@@ -76,7 +76,7 @@ def test_findings_are_reported_once_at_their_source(tmp_path, renderer, is_windo
 
 def test_a_chart_is_rendered_with_each_set_of_values(tmp_path):
     repository = Repository(tmp_path, {**CHART, "large.yaml": "port: 80000"})
-    assert repository.findings(".") == [] and repository.report["objects"] == 1
+    assert repository.findings(".") == ["large.yaml:1 unchecked-file?"] and repository.report["objects"] == 1
     write(repository.root, {".martlet.yaml": "charts: [{path: chart}, {path: chart, values: [large.yaml]}]"})
     assert repository.findings("chart") == ["chart/templates/service.yaml:8 invalid-value"]
     assert repository.report["findings"][0]["unit"] == "chart with large.yaml"

@@ -52,6 +52,7 @@ def test_other_files_are_skipped_and_mistakes_are_not(tmp_path):
         "other.yaml:2 syntax?",
         "rule.yaml:7 syntax",
         "template.yaml:4 not-rendered?",
+        "values.yaml:1 unchecked-file?",
         "ytt.yaml:2 not-rendered?",
     ]
 

@@ -35,6 +35,6 @@ enum MissingValues {
     }
 
     private static func isUnset(_ finding: Finding, in manifest: Manifest) -> Bool {
-        finding.rule == .requiredValue || ["", "0"].contains(RenderedField(finding, in: manifest).value)
+        finding.rule == .requiredValue || RenderedField(finding, in: manifest).isEmpty
     }
 }

@@ -95,6 +95,11 @@ struct UncomparedFiles {
         if users.contains(where: \.isFallback) {
             return "its effect may need other values than those in the chart (\(ChangedFiles.remedy))"
         }
+        if !options.knowsNamespace, users.contains(where: { $0.namespace == nil }),
+            [file, previous.trees.previous(file)].contains(where: { $0.mentions(".Release.Namespace") })
+        {
+            return "its effect may depend on the namespace (name it with --namespace)"
+        }
         return users.contains { $0.chart?.mayReadCluster != false } ? dependsOnCluster : nil
     }
 

@@ -13,6 +13,8 @@ struct RenderedField {
     private(set) var steps: [Step] = []
     /// Nil for a map or a list.
     private(set) var value: String?
+    /// Whether the field is null, empty or zero, as a template writes a value that is not set.
+    private(set) var isEmpty = false
 
     init(_ finding: Finding, in manifest: Manifest) {
         guard var node = manifest.outline, finding.line != node.line || finding.field == "apiVersion" else { return }
@@ -34,6 +36,7 @@ struct RenderedField {
             }
         }
         value = content?.scalarText
+        isEmpty = content == .null || ["", "0"].contains(value)
     }
 
     var lastKey: String? { if case .key(let key)? = steps.last { key } else { nil } }

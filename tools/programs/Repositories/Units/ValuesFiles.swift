@@ -17,7 +17,9 @@ enum ValuesFiles {
             chart.valuesFile.topKeys.union(chart.dependencies.flatMap { [$0.text("name"), $0.text("alias")] })
         }
         return files.filter { file in
-            guard file.isYAML, !OtherTools.isConfiguration(file) else { return false }
+            guard file.isYAML, !Kustomization.fileNames.contains(file.name), !OtherTools.isConfiguration(file) else {
+                return false
+            }
             let keys: Set<String> = charts.isEmpty ? [] : file.topKeys
             guard has(file) || defaults.contains(where: { $0.intersection(keys).count * 2 > keys.count }),
                 !file.hasObjectKeys
