@@ -45,7 +45,7 @@ def test_ignored_values_are_no_release(tmp_path):
 
 
 def test_tracked_hidden_paths_are_read(tmp_path):
-    hidden = {**chart(".helm/web", "port: 80000"), ".k8s/.a/a.yaml": service(port=80000), ".b.yaml": service(port=80000)}
+    hidden = chart(".helm/web", "port: 80000") | dict.fromkeys([".k8s/.a/a.yaml", ".b.yaml"], service(port=80000))
     checkout = Checkout(tmp_path, {**hidden, ".drone.yml": "kind: pipeline\nname: a"})
     shutil.copytree(checkout.root, tmp_path / "copy", ignore=shutil.ignore_patterns(".git"))
     write(checkout.root, {".cache/a.txt": ""})
