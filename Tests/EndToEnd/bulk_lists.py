@@ -91,8 +91,8 @@ class Lookup(http.server.BaseHTTPRequestHandler):
 
 
 class Balancer(socketserver.ThreadingTCPServer):
-    """Forwards each connection to the next server. While `losses` has numbers of bytes, a connection loses the responses
-    after its client has sent so many, and is closed a moment later."""
+    """Forwards each connection to the next server. While `losses` has numbers of bytes, a connection loses the
+    responses after its client has sent so many, and is closed a moment later."""
 
     daemon_threads = True
 
@@ -215,7 +215,8 @@ class Cluster(contextlib.ExitStack):
         """Returns each Job that the namespace ever had, with what the webhook has seen, and the lasting objects."""
         name = namespace["metadata"]["name"]
         lasting = {(resource, one["metadata"]["name"]): one.get("data") for resource in ["secrets", "configmaps"]
-                   for one in self.get(path(name, resource))[1]["items"] if one["metadata"]["name"] != "kube-root-ca.crt"}
+                   for one in self.get(path(name, resource))[1]["items"]
+                   if one["metadata"]["name"] != "kube-root-ca.crt"}
         self.add(path(name, "secrets"), {"metadata": {"name": "last"}, "data": {"value": ""}})
         self.add(path(name, "jobs"), job("last", "white", "last")["body"])
         added = []
