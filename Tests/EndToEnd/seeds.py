@@ -50,7 +50,8 @@ def repeating_command(item: pytest.Item) -> str:
         settings[VARIABLE] = str(parameters["seed"])
     words = [f"{name}={shlex.quote(value)}" for name, value in sorted(settings.items())]
     program = pathlib.Path(sys.executable).with_name("pytest")
-    return " ".join([*words, shlex.join([str(program), item.config.cwd_relative_nodeid(item.nodeid)])])
+    test = os.path.relpath(item.path, item.config.invocation_params.dir) + "::" + item.nodeid.partition("::")[2]
+    return " ".join([*words, shlex.join([str(program), test])])
 
 
 def pytest_configure() -> None:
