@@ -231,10 +231,10 @@ def test_atomic_batches_and_a_lost_leader(bulk, tmp_path):
         halfway.set()
         results += list(call)
         codes = {outcome.code for result in results for outcome in result.outcomes}
-        assert len(results) == 40 and codes == {201}, codes
+        assert len(results) == 40 and 201 in codes and codes <= {200, 201}, codes
         assert set(eventually(sizes).values()) == {10}
         again = list(bulk.Stub(channel).Submit(batches()))
-        assert {outcome.code for result in again for outcome in result.outcomes} == {201}
+        assert {outcome.code for result in again for outcome in result.outcomes} == {200}
         assert len(sizes()) == 40 and set(sizes().values()) == {10}
         first = {outcome.uid for outcome in results[0].outcomes}
         assert first == {outcome.uid for result in again if result.batch_id == results[0].batch_id for outcome in result.outcomes}
@@ -385,7 +385,7 @@ def test_health_and_reflection(channel):
     database = reflection.ProtoReflectionDescriptorDatabase(channel)
     assert "martlet.bulk.v1.Bulk" in database.get_services()
     described = database.FindFileContainingSymbol("martlet.bulk.v1.Bulk.Submit")
-    assert [method.name for method in described.service[0].method] == ["Write", "Submit", "Read", "Follow"]
+    assert [method.name for method in described.service[0].method] == ["Write", "WriteOnce", "Submit", "Read", "Follow"]
 
 
 def test_client_that_never_reads(bulk, server):

@@ -1,6 +1,5 @@
 """The concurrency of bulk writes and controllers makes no webhook fail."""
 
-import itertools
 import threading
 import time
 
@@ -81,8 +80,16 @@ def test_a_lone_failure_is_not_repeated(site):
 
 def test_the_window_grows_while_responses_are_fast(site):
     admin = configure(site, "grown")
-    names, together = [f"grown-{number}" for number in range(40)], threading.Barrier(8)
-    numbers = itertools.count()
-    site.gate.actions |= dict.fromkeys(names, lambda: next(numbers) < 32 or together.wait(25))
+    names = [f"grown-{number}" for number in range(60)]
+    places, grown = threading.Semaphore(7), threading.Event()
+
+    def respond():
+        """Takes a second, so that operations wait for the window, until eight calls overlap."""
+        if not places.acquire(blocking=False):
+            return grown.set()
+        grown.wait(1)
+        places.release()
+
+    site.gate.actions |= dict.fromkeys(names, respond)
     admin.in_bulk([create("pods", f"grown/{name}", spec=POD) for name in names])
-    assert not together.broken
+    assert grown.is_set()
