@@ -111,3 +111,41 @@ def test_the_namespace_of_a_release_is_not_guessed(tmp_path):
     write(checkout.root, {"web/templates/a.yaml": manifest("ConfigMap", "a", "  namespace: default")})
     assert "may depend on the namespace" in checkout.diff().stdout
     assert checkout.diff("--namespace", "default").returncode == 0
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "rule"),
+    [
+        ("web/live.yaml", "env: live\ndomain: a\nport: 80000", "invalid-value"),
+        ("web/live.yaml", "extra: 80000", "invalid-value"),
+        ("envs/live.yaml", "env: live\ndomain: a\nport: 81", "unchecked-file"),
+        ("envs/live.yaml", "port: [81", "unchecked-file"),
+    ],
+)
+def test_values_are_found_with_few_known_keys(tmp_path, name, text, rule):
+    files = chart("web", service=service(port="{{ .Values.extra | default .Values.port }}"))
+    assert rule in [line.split()[1] for line in Checkout(tmp_path, {**files, name: text}).findings(".")]
+
+
+@pytest.mark.parametrize("step", ["edited", "staged", "committed"])
+@pytest.mark.parametrize("ciphertext", ["ENC[AES256_GCM,data:abc=,iv:a,tag:b,type:str]", "$ANSIBLE_VAULT;1.1;AES256"])
+@pytest.mark.parametrize("kind", ["plain", "chart", "kustomization"])
+def test_what_is_decrypted_in_place_is_hidden(tmp_path, kind, ciphertext, step):
+    def files(value):
+        if kind == "chart":
+            return chart("web", f"port: {value}")
+        listing = {"kustomization.yaml": "resources: [web.yaml]"} if kind == "kustomization" else {}
+        return {"web.yaml": service(port=value), **listing}
+
+    checkout = Checkout(tmp_path, files(ciphertext))
+    git(checkout.root, "tag", "base")
+    write(checkout.root, files(918273645))
+    if step != "edited":
+        git(checkout.root, "add", ".")
+    if step == "committed":
+        git(checkout.root, "commit", "-qma")
+    runs = [checkout.run("--base", "base", program="martlet", command="diff")]
+    if step != "committed":
+        runs.append(checkout.run("."))
+    for done in runs:
+        assert "(hidden)" in done.stdout and "918273645" not in done.stdout + done.stderr

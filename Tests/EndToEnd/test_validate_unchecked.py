@@ -74,7 +74,7 @@ def overlays(base, staging):
     ("base", "staging", "found"),
     [
         (deployment(), "replicas: [{name: web, count: -1}]", ["staging/kustomization.yaml:2 invalid-value"]),
-        (deployment(spec="replicas: -1"), "", ["base/web.yaml:10 invalid-value?"]),
+        (deployment(spec="replicas: -1"), "", ["base/web.yaml:10 invalid-value"]),
         (deployment(spec="minReadySeconds: -1"), "", ["base/web.yaml:10 invalid-value"]),
         (deployment(), "", []),
     ],
@@ -92,10 +92,44 @@ def test_the_update_of_an_included_overlay_is_checked(tmp_path):
     assert "invalid-value" in line and checkout.report["findings"][0]["unit"] == "./staging"
 
 
-def test_an_unused_patch_below_a_kustomization_is_only_a_warning(tmp_path):
-    patch = manifest("Deployment", "other", "spec: {template: {spec: {containers: [{name: a}]}}}", "apps/v1")
-    files = {"a/kustomization.yaml": "resources: [web.yaml]", "a/web.yaml": service(), "a/policy/Always.yaml": patch}
-    checkout = Checkout(tmp_path, files)
-    assert checkout.findings(".") == ["a/policy/Always.yaml:1 unlisted-file?"]
-    write(checkout.root, {"b/web.yaml": patch})
-    assert "b/web.yaml:5 required-value" in checkout.findings(".")
+@pytest.mark.parametrize(
+    ("name", "spec", "found", "status"),
+    [
+        ("web", "{}", "required-value", 1),
+        ("patch", "{}", "not-rendered", 1),
+        ("web", "{$patch: replace}", "unlisted-file?", 0),
+    ],
+)
+def test_only_a_certain_patch_is_excused(tmp_path, name, spec, found, status):
+    files = {"kustomization.yaml": "resources: [web.yaml]", "web.yaml": service()}
+    checkout = Checkout(tmp_path, {**files, f"other/{name}.yaml": manifest("Service", "other", f"spec: {spec}")})
+    assert [line.split()[1] for line in checkout.findings(".")] == [found]
+    done = checkout.run(".")
+    assert done.returncode == status
+    assert ("unused patches and components: 1" in done.stderr) == (status == 0)
+
+
+def test_an_included_overlay_must_be_complete(tmp_path):
+    files = overlays(deployment(), "patches: [{path: typo.yaml}]")
+    files["staging/typo.yaml"] = deployment("{name: wbe, args: [a]}")
+    files["live/image.yaml"] = deployment("{name: wbe, image: a}")
+    [line] = Checkout(tmp_path, files).findings(".")
+    assert line.endswith(" required-value")
+
+
+def test_a_stray_document_is_an_error(tmp_path):
+    checkout = Checkout(tmp_path, {"a.yaml": service() + "\n---\ndata: {a: b}"})
+    for words in (["."], ["a.yaml", "--ignore-non-manifests"]):
+        assert [line.split()[1] for line in checkout.findings(*words)] == ["not-a-manifest"]
+    write(checkout.root, {"a.yaml": service() + "\n---\ndata: {a: c}"})
+    assert checkout.diff().returncode != 0
+
+
+@pytest.mark.parametrize("text", ["${NAME}", "$(NAME)", "<name>"])
+def test_a_rejected_placeholder_is_not_checked(tmp_path, text):
+    checkout = Checkout(tmp_path, {"a.yaml": service(f"a-{text}", "${PORT}"), ".martlet.yaml": "variables: {PORT: 80}"})
+    assert checkout.findings(".") == ["a.yaml:4 placeholder"]
+    assert checkout.report["skipped"] == 1
+    assert checkout.findings(".", "--no-fail-on-unchecked") == ["a.yaml:4 placeholder?"]
+    write(checkout.root, {"a.yaml": service("a", "${PORT}")})
+    assert checkout.findings(".") == []

@@ -26,7 +26,7 @@ struct DependentCheck {
         guard Dependent.ownerTypes.contains(object.type) else { return [] }
         let problems: [Problem]
         do throws(APIError) { problems = try await self.problems(below: object.tree()) } catch {
-            return [diagnosis.manifest.finding(.failedCreate, .warning, "its pods were not checked: \(error.message)")]
+            return [diagnosis.manifest.finding(.notChecked, .warning, "its pods were not checked: \(error.message)")]
         }
         return problems.compactMap { problem in
             let outcome = problem.isRejection ? "would be rejected" : "would get a warning"

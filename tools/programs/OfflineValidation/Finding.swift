@@ -30,6 +30,11 @@ package struct Finding: Hashable, Sendable {
     package var isAboutUpdate: Bool = false
     /// The number of further units that have the finding.
     package var otherUnitCount: Int = 0
+    /// Whether it is a warning only because something that Martlet does not see may repair the object.
+    package var isExcused = false
+
+    /// Whether it says that something is not checked, which fails by default.
+    package var isUnchecked: Bool { isExcused || Rule.unchecked.contains(rule) }
 
     package init(
         rule: Rule, severity: Severity, line: Int, file: String? = nil, field: String = "", message: String,
@@ -69,8 +74,10 @@ package struct Verdict: Sendable {
     package var identity: ObjectIdentity?
     /// In the order of their lines.
     package var findings: [Finding] = []
-    /// Whether the object lacks a schema, or the part is not rendered.
+    /// Whether the object lacks a schema or has excused errors, or the part is not rendered.
     package var isSkipped = false
+    /// Whether it is about a Component or a file with patch directives, which nothing can apply alone.
+    package var isUnused = false
     /// The chart or the kustomization that has rendered the object.
     package var unit: String?
 

@@ -11,12 +11,12 @@ package struct Report: Sendable {
     private let verdicts: [Verdict]
     private let templatesWithoutOutput: Int
 
-    /// - Parameter errorRules: The rules whose warnings are reported as errors.
-    package init(_ verdicts: [Verdict], errorRules: Set<Rule> = [], templatesWithoutOutput: Int = 0) {
+    /// - Parameter isError: Says which warnings are reported as errors.
+    package init(_ verdicts: [Verdict], templatesWithoutOutput: Int = 0, isError: (Finding) -> Bool = { _ in false }) {
         self.templatesWithoutOutput = templatesWithoutOutput
         var verdicts = verdicts
-        for index in verdicts.indices where !errorRules.isEmpty {
-            for (number, finding) in verdicts[index].findings.enumerated() where errorRules.contains(finding.rule) {
+        for index in verdicts.indices {
+            for (number, finding) in verdicts[index].findings.enumerated() where isError(finding) {
                 verdicts[index].findings[number].severity = .error
             }
         }
@@ -31,14 +31,16 @@ package struct Report: Sendable {
         let unchecked: [(Int, String)] = [(skippedCount, "object"), (notRenderedCount, "unrendered part")].filter {
             $0.0 > 0
         }
+        let unused: Int = verdicts.count(where: \.isUnused)
         return [counts, unchecked].filter { !$0.isEmpty }.map { $0.map(Self.counted).joined(separator: ", ") }
             .joined(separator: "; not checked: ")
+            + (unused > 0 ? "; unused patches and components: \(unused)" : "")
             + (templatesWithoutOutput > 0 ? "; \(Self.counted(templatesWithoutOutput, "template")) gave no output" : "")
     }
 
     /// Lines that say what is not checked, each with the way to get it checked.
     package var unchecked: [String] {
-        let found = all.filter { Rule.unchecked.contains($0.1.rule) || $0.1.rule == .missingRenderer }
+        let found = all.filter { $0.1.isUnchecked || $0.1.rule == .missingRenderer }
         return Dictionary(grouping: found) { Self.remedy(for: $0.1) }.map { remedy, group in
             let subjects: [String] = group.map { verdict, finding in
                 (finding.rule == .missingSchema ? verdict.identity?.kind : nil) ?? verdict.origin.file
@@ -51,7 +53,7 @@ package struct Report: Sendable {
 
     /// Whether something is an error because it is not checked.
     package var failsOnUnchecked: Bool {
-        all.contains { $0.1.severity == .error && Rule.unchecked.contains($0.1.rule) }
+        all.contains { $0.1.severity == .error && $0.1.isUnchecked }
     }
 
     private static func remedy(for finding: Finding) -> String {

@@ -43,7 +43,7 @@ package enum Rule: String, CaseIterable, Sendable {
     case objectSize = "object-size"
 
     /// The rules that say that something is not checked.
-    package static let unchecked: Set<Rule> = [.missingSchema, .notRendered, .notChecked, .uncheckedFile]
+    static let unchecked: Set<Rule> = [.missingSchema, .notRendered, .notChecked, .uncheckedFile, .placeholder]
 
     package var summary: String {
         switch self {

@@ -116,7 +116,8 @@ package final class Validator {
         if case .incomplete = problem.cause { finding.rule = .notAManifest }
         if case .foreign = problem.cause {
             finding.rule = .notAManifest
-            finding.suggestion = finding.suggestion ?? "--ignore-non-manifests skips such documents"
+            finding.suggestion =
+                finding.suggestion ?? "delete it or a stray `---`; --ignore-non-manifests skips files without objects"
         }
         return finding
     }

@@ -224,21 +224,28 @@ package struct RepositoryCheck {
 
     /// Returns the errors that only an included kustomization has, if there are any.
     ///
-    /// It may leave fields to those that include it. So only what an overlay itself sets wrongly stays an error.
+    /// A base may leave fields to those that include it. An overlay that does is not checked, and what it sets itself
+    /// stays an error.
     private func ownErrors(in given: Verdict, of unit: Unit) -> Verdict? {
-        var verdict: Verdict = given
-        verdict.isSkipped = false
-        verdict.findings.removeAll { $0.severity == .warning || results.has($0, of: given) }
         let top: Kustomization = unit.kustomizations[0]
         let isOverlay: Bool = unit.kustomizations.dropFirst().contains { !$0.isComponent }
-        let isComplete: Bool = !verdict.findings.contains { $0.rule == .requiredValue }
+        var verdict: Verdict = given
+        verdict.isSkipped = false
+        verdict.findings.removeAll { finding in
+            finding.severity == .warning
+                || results.reported(like: finding, of: given).contains {
+                    !isOverlay || $0.severity == .error || $0.isUnchecked
+                }
+        }
         for (index, finding) in verdict.findings.enumerated() {
             let file = Path(resolving: finding.file ?? verdict.origin.file)
-            guard !isOverlay || !isComplete || !(top.patches + top.resources + [top.file]).contains(file) else {
-                continue
-            }
+            if isOverlay, (top.patches + top.resources + [top.file]).contains(file) { continue }
             verdict.findings[index].severity = .warning
-            verdict.findings[index].suggestion = "only if this kustomization is applied without those that include it"
+            verdict.findings[index].isExcused = isOverlay
+            verdict.findings[index].suggestion =
+                isOverlay
+                ? "if nothing applies it alone, exclude \(repository.names[top.file]) in \(RepositorySettings.fileName)"
+                : "only if this kustomization is applied without those that include it"
         }
         return verdict.findings.isEmpty ? nil : verdict
     }

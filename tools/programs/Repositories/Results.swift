@@ -64,7 +64,7 @@ package struct Results {
         return kept.contains { verdict in
             verdict.findings.contains {
                 $0.rule == .unlistedFile || $0.rule == .missingSchema && settings.failsOnUnchecked
-                    || verdict.identity != nil && ($0.severity == .error || warnings.contains($0.rule))
+                    || verdict.identity != nil && ($0.severity == .error || $0.isExcused || warnings.contains($0.rule))
             }
         }
     }
@@ -72,7 +72,7 @@ package struct Results {
     /// The files that have an error, or a warning that they are not checked.
     var reportedFiles: Set<String> {
         let files: [String] = kept.flatMap { verdict in
-            verdict.findings.filter { $0.severity == .error || [.notRendered, .syntax].contains($0.rule) }.map {
+            verdict.findings.filter { $0.severity == .error || $0.rule == .notRendered }.map {
                 $0.file ?? verdict.origin.file
             }
         }
@@ -130,12 +130,12 @@ package struct Results {
         return verdict
     }
 
-    /// Whether a finding of the rule is already reported at the same line.
-    func has(_ finding: Finding, of verdict: Verdict) -> Bool {
+    /// Returns the findings of the same rule that are already reported at the same line.
+    func reported(like finding: Finding, of verdict: Verdict) -> [Finding] {
         let file: String = finding.file ?? verdict.origin.file
-        return reported.keys.contains {
+        return reported.keys.filter {
             $0.file == file && $0.finding.line == finding.line && $0.finding.rule == finding.rule
-        }
+        }.map(\.finding)
     }
 
     func excludes(_ file: String, object: ObjectIdentity?, rule: Rule? = nil) -> Bool {
@@ -143,7 +143,8 @@ package struct Results {
     }
 
     /// - Parameter isOfTemplate: Whether a line can give many objects and list items, which then share a finding.
-    mutating func add(_ verdict: Verdict, isOfTemplate: Bool = false) {
+    mutating func add(_ given: Verdict, isOfTemplate: Bool = false) {
+        let verdict: Verdict = Self.accounted(given)
         guard !excludes(verdict.origin.file, object: verdict.identity) else { return excludedObjectCount += 1 }
         var result: Verdict = verdict
         result.findings = []
@@ -169,6 +170,20 @@ package struct Results {
             result.findings.append(finding)
         }
         if result.identity != nil || !result.findings.isEmpty { kept.append(result) }
+    }
+
+    /// Returns a verdict that is skipped if a finding says so, and that has such a finding if it is skipped.
+    private static func accounted(_ given: Verdict) -> Verdict {
+        var verdict: Verdict = given
+        if verdict.findings.contains(where: \.isUnchecked) {
+            if verdict.identity != nil { verdict.isSkipped = true }
+        } else if verdict.isSkipped {
+            verdict.findings.append(
+                Finding(
+                    rule: .notRendered, severity: .warning, line: verdict.origin.line ?? 1,
+                    message: "not checked: the object is not known as it is applied"))
+        }
+        return verdict
     }
 
     /// Removes what differs between the releases and the objects of one line.

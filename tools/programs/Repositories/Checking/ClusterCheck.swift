@@ -47,10 +47,12 @@ struct ClusterCheck {
             first = try await check(variant: 0)
         }
         let second: [Int: [Finding]] = first.values.allSatisfy(\.isEmpty) ? [:] : try await check(variant: 1)
+        let written: [Int: [Finding]] = variables.isEmpty ? [:] : try await check(variant: Substitution.withoutStandIns)
         for (index, substitution) in substitutions {
-            verdicts[index].findings =
-                substitution.certain(first[index] ?? [], others: second[index] ?? [])
-                + substitution.doubts(about: verdicts[index].findings)
+            let certain: [Finding] = substitution.certain(first[index] ?? [], others: second[index] ?? [])
+            let doubts: [Finding] = substitution.doubts(
+                about: written[index] ?? verdicts[index].findings, besides: certain)
+            verdicts[index].findings = certain + doubts
             guard let earlier = previous[index] else { continue }
             verdicts[index].findings += substitution.updates(
                 first[index] ?? [], others: second[index] ?? [], from: earlier)

@@ -54,8 +54,10 @@ struct ControllerPatches {
             let isAboutString: Bool = [.invalidValue, .unsupportedValue].contains(finding.rule) && finding.value != nil
             return (finding.rule == .requiredValue || isAboutString) && sets(finding.path, of: object)
         }
+        guard verdict.findings.count < count else { return }
+        verdict.isSkipped = true
         // What remains about the whole object is that its CEL rules have not run.
-        if verdict.findings.count < count { verdict.findings.removeAll { $0.rule == .invalidValue && $0.path.isEmpty } }
+        verdict.findings.removeAll { $0.rule == .invalidValue && $0.path.isEmpty }
     }
 
     private func sets(_ path: String, of object: ObjectIdentity) -> Bool {

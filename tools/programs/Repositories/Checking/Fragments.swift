@@ -6,9 +6,6 @@ import Wire
 /// kustomization that is not rendered.
 struct Fragments {
     private let base: Path
-    /// The directories that have a kustomization.
-    private let kustomized: Set<Path>
-    private let unlisted: Set<Path>
     private var templates: [String: Bool] = [:]
 
     /// The findings that hold for a part of an object too.
@@ -16,8 +13,6 @@ struct Fragments {
 
     init(_ repository: Repository) {
         base = repository.names.base
-        unlisted = Set(repository.unlisted.map(\.file))
-        kustomized = Set(repository.units.flatMap(\.kustomizations).map(\.directory))
     }
 
     /// Replaces the errors that come from missing parts with one warning.
@@ -28,17 +23,14 @@ struct Fragments {
         let isRenamed: Bool =
             manifest.identity.kind == "Namespace" && unit.kustomizations.contains { $0.content["namespace"] != nil }
         let file = Path(resolving: manifest.origin.file)
-        let isPart: Bool = isIncomplete || errors.contains(where: Self.isDirective)
         let reason: String
-        var rule: Rule = .notRendered
         if !unit.kustomizations.isEmpty, isIncomplete || isRenamed {
-            if unit.isComponent { rule = .unlistedFile }
+            verdict.isUnused = unit.isComponent
             reason = "the object is incomplete without its kustomization"
-        } else if isPart, !unit.needsRendering, file.lineage.contains(where: kustomized.contains) {
-            // Nothing applies such a file, so it is no error that it is not checked.
-            rule = .unlistedFile
-            reason = "the object is incomplete, and no kustomization uses it"
-        } else if errors.contains(where: Self.isDirective) || isIncomplete && looksLikePatch(file) {
+        } else if errors.contains(where: Self.isDirective) {
+            verdict.isUnused = !unit.needsRendering
+            reason = "the object is a patch that no kustomization uses"
+        } else if isIncomplete, looksLikePatch(file) {
             reason = "the object is incomplete, and looks like a patch that no kustomization uses"
         } else if isIncomplete, isTemplate(manifest.origin.file) {
             reason = "the file is a ytt template"
@@ -46,17 +38,21 @@ struct Fragments {
             return
         }
         let first: Finding = errors.first { $0.rule == .requiredValue } ?? errors[0]
-        verdict.isSkipped = true
+        verdict.isSkipped = !verdict.isUnused
         verdict.findings.removeAll {
             !Self.certainRules.contains($0.rule) || Self.isDirective($0) || !Self.isWritten($0, in: manifest)
         }
-        // Such a file has its own warning.
-        guard !unlisted.contains(file) else { return }
+        let remedy: String =
+            unit.needsRendering
+            ? "resolve what keeps its kustomization from rendering"
+            : "use the file in a kustomization, delete it, or exclude it in \(RepositorySettings.fileName)"
         verdict.findings.append(
             Finding(
-                rule: rule, severity: .warning, line: manifest.origin.line ?? 1,
-                message: "not checked: \(reason)" + (first.field.isEmpty ? "" : " (\(first.field))"),
-                suggestion: unit.needsRendering ? "resolve what keeps its kustomization from rendering" : nil))
+                rule: verdict.isUnused ? .unlistedFile : .notRendered, severity: .warning,
+                line: manifest.origin.line ?? 1,
+                message: (verdict.isUnused ? "" : "not checked: ") + reason
+                    + (first.field.isEmpty ? "" : " (\(first.field))"),
+                suggestion: remedy))
     }
 
     /// The directives of ytt are comments, so its templates are valid YAML without some values.

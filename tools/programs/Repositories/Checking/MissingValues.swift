@@ -21,17 +21,14 @@ enum MissingValues {
         let isUndeployed: Bool = release.origin == .defaults && release.mayLackValues
         guard isUndeployed || errors.contains(where: { isUnset(verdict.findings[$0], in: manifest) })
         else { return }
+        // Defaults that are overridden are checked in the releases of the chart's values files.
+        let isCheckedElsewhere: Bool = release.isOverridden && !release.mayLackValues && !lacksDefaults
         for index in errors {
             verdict.findings[index].severity = .warning
-            verdict.findings[index].suggestion = "the chart may get other values when it is deployed"
+            verdict.findings[index].isExcused = !isCheckedElsewhere
+            verdict.findings[index].suggestion =
+                isCheckedElsewhere ? "the chart may get other values when it is deployed" : ChangedFiles.remedy
         }
-        guard release.origin == .environment, let first = errors.first else { return }
-        verdict.isSkipped = true
-        verdict.findings.append(
-            Finding(
-                rule: .notRendered, severity: .warning, line: verdict.findings[first].line,
-                message: "not checked: the object lacks a value, which another values file may have",
-                suggestion: ChangedFiles.remedy))
     }
 
     private static func isUnset(_ finding: Finding, in manifest: Manifest) -> Bool {

@@ -9,6 +9,7 @@ struct Substitution {
         let path: String
         let isUnknown: Bool
         let isGuess: Bool
+        let isEncrypted: Bool
         /// How many types the server has rejected for the field.
         var attempts = 0
     }
@@ -21,6 +22,9 @@ struct Substitution {
 
     /// A string, a number, a Boolean, and no value.
     static let typeCount = 4
+
+    /// The variant that replaces only the variables that have a value.
+    static let withoutStandIns = 2
 
     /// Returns nil if the object has no placeholder.
     ///
@@ -111,17 +115,28 @@ struct Substitution {
             .map { manifest.bytes[$0.range] }
     }
 
-    /// Returns warnings for the rejected values that only look like placeholders, since nothing may replace them.
-    func doubts(about findings: [Finding]) -> [Finding] {
-        let rejected: [Finding] = findings.filter { $0.severity == .error && $0.rule != .unknownField }
-        return fields.filter(\.value.isGuess).sorted { $0.key < $1.key }.compactMap { path, field in
-            let finding: Finding? = rejected.first { Self.normalized($0.path) == path }
-            return finding.map { finding in
-                Finding(
-                    rule: .placeholder, severity: .warning, line: finding.line, field: field.path,
-                    message: "\(field.path): the value is invalid, but looks like a placeholder",
-                    suggestion: "replace it before the object is applied")
-            }
+    /// Returns a finding for the unknown values that the server rejects as they are written, other than encrypted ones.
+    ///
+    /// - Parameter certain: The findings that are reported anyway.
+    func doubts(about findings: [Finding], besides certain: [Finding]) -> [Finding] {
+        let dropped: [Finding] = findings.filter { finding in
+            finding.severity == .error && finding.rule != .unknownField && !finding.isAboutUpdate
+                && !certain.contains { ($0.rule, $0.path) == (finding.rule, finding.path) }
+        }
+        let unknown = fields.filter { $0.value.isUnknown && !$0.value.isEncrypted }.sorted { $0.key < $1.key }
+        var causes: [(field: Field, line: Int)] = unknown.compactMap { path, field in
+            dropped.first { Self.normalized($0.path) == path }.map { (field, $0.line) }
+        }
+        // A rule can reject one field because of another.
+        let others: [Finding] = dropped.filter { fields[Self.normalized($0.path)]?.isEncrypted != true }
+        if causes.isEmpty, let field = unknown.first?.value, let other = others.first { causes = [(field, other.line)] }
+        return causes.map { field, line in
+            Finding(
+                rule: .placeholder, severity: .warning, line: line, field: field.path,
+                message: "\(field.path): the value is invalid, but looks like a placeholder",
+                suggestion: field.isGuess
+                    ? "replace it, or exclude the rule placeholder in \(RepositorySettings.fileName)"
+                    : "give the variable a value under variables in \(RepositorySettings.fileName)")
         }
     }
 
@@ -144,6 +159,7 @@ struct Substitution {
             guard field.isUnknown else {
                 return (try? ConfigurationFile(whole: Array(text.utf8)))?.documents.first?.value ?? .string(text)
             }
+            if variant == Self.withoutStandIns { return .string(text) }
             return [.int(variant == 0 ? 1 : 31_999), .bool(variant == 0), .null][min(field.attempts - 1, 2)]
         default: return value
         }
@@ -168,12 +184,16 @@ struct Substitution {
         }
         let key: String = Self.normalized(path)
         fields[key] =
-            fields[key] ?? Field(path: path, isUnknown: isUnknown, isGuess: placeholders.allSatisfy(\.isGuess))
+            fields[key]
+            ?? Field(
+                path: path, isUnknown: isUnknown, isGuess: placeholders.allSatisfy(\.isGuess),
+                isEncrypted: text.hasPrefix("ENC["))
         return String(decoding: result + bytes[position...], as: UTF8.self)
     }
 
     /// Is a valid name and valid base64. Equal placeholders get equal stand-ins, so that selectors still match labels.
     private static func standIn(for text: ArraySlice<UInt8>, _ variant: Int) -> String {
+        if variant == withoutStandIns { return String(decoding: text, as: UTF8.self) }
         // SOPS encrypts the same value differently each time.
         let hash: UInt64 =
             text.starts(with: "ENC[".utf8) ? 0 : text.reduce(0) { ($0 &* 131 &+ UInt64($1)) % 0xfff_ffc7 }

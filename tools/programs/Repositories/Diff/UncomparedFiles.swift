@@ -116,7 +116,7 @@ struct UncomparedFiles {
     /// What git ignores is no part of a change, unless git tracks it or the earlier version has it.
     private func newFiles(at path: Path) -> [Path] {
         let isDirectory: Bool = path.isDirectory && !path.isLink
-        let isIgnored: Bool = !options.tracked.contains(path) && Exclusion.gitIgnores(path, options.permissions)
+        let isIgnored: Bool = !options.tracked.knows(path) && Exclusion.gitIgnores(path, options.permissions)
         if isIgnored || path.name == ".git" || path == previous.trees.previous { return [] }
         return isDirectory ? path.entries.flatMap(newFiles) : [path]
     }

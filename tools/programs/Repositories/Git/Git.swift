@@ -14,11 +14,23 @@ struct Git {
     ]
 
     /// Returns the paths that `git ls-files` lists, relative to the root. There are none if git is missing or fails.
-    func files(_ options: String...) async -> [String] {
+    func files(_ options: String...) async -> [String] { await names(["ls-files", "-z"] + options) ?? [] }
+
+    /// Returns the paths whose version in the index or in HEAD has one of the texts, or nil if git fails.
+    func files(containing texts: [String]) async -> [String]? {
+        let search: [String] = ["grep", "-lzF", "--no-color", "--recurse-submodules"] + texts.flatMap { ["-e", $0] }
+        // Status 1 means that nothing is found.
+        guard let staged = await names(search + ["--cached"], statusMax: 1) else { return nil }
+        guard await names(["rev-parse", "--verify", "-q", "HEAD"]) != nil else { return staged }
+        let committed: [String]? = await names(search + ["HEAD", "--"], statusMax: 1)
+        return committed.map { staged + $0.map { String($0.trimmingPrefix("HEAD:")) } }
+    }
+
+    private func names(_ words: [String], statusMax: Int = 0) async -> [String]? {
         let errors: Int32 = unsafe open("/dev/null", O_WRONLY | O_CLOEXEC)
         defer { close(errors) }
-        let listing: [UInt8]? = try? await output(["ls-files", "-z"] + options, errors: errors)
-        return (listing ?? []).split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+        let listing: [UInt8]? = try? await output(words, errors: errors, statusMax: statusMax)
+        return listing?.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
     }
 
     /// Writes the files of a revision to a new directory, and their list to ``index``.
@@ -50,7 +62,8 @@ struct Git {
         }
     }
 
-    private func output(_ words: [String], errors: Int32? = nil) async throws(FileError) -> [UInt8]? {
+    private func output(_ words: [String], errors: Int32? = nil, statusMax: Int = 0) async throws(FileError) -> [UInt8]?
+    {
         var variables: [String: String] = environment
         // A hook has these for its own repository.
         variables["GIT_DIR"] = nil
@@ -61,6 +74,6 @@ struct Git {
             of: ["git", "-C", root.description] + Self.settings.flatMap { ["-c", $0] } + words,
             environment: variables.map { "\($0)=\($1)" }, readsInput: false, errors: errors, bytesMax: 1 << 30,
             timeout: .seconds(3_600))
-        return status == 0 ? output : nil
+        return (0...statusMax).contains(Int(status)) ? output : nil
     }
 }

@@ -2,13 +2,26 @@
 struct TrackedFiles: Sendable {
     /// Also has the directories above the files.
     private var paths: Set<Substring> = []
+    /// The work trees and their copies.
+    private var places: Set<Path> = []
+    /// The files that git has encrypted in any version, relative to their place. They may be decrypted in place.
+    private var encrypted: Set<String> = []
     /// Set if the earlier version may be outside of git.
     var trees: Trees?
+
+    /// What SOPS, eyaml, Ansible Vault, age, GnuPG, OpenSSL and git-crypt write.
+    private static let ciphertextMarks: [String] = [
+        "ENC[AES256_GCM,", "ENC[PKCS7,", "$ANSIBLE_VAULT;", "age-encryption.org/v1", "-----BEGIN AGE ENCRYPTED FILE",
+        "-----BEGIN PGP MESSAGE", "Salted__", "U2FsdGVkX1", "GITCRYPT",
+    ]
 
     /// Adds the files of a work tree.
     ///
     /// - Parameter place: The work tree, or a copy of it.
     mutating func add(from git: Git, at place: Path) async {
+        guard let found = await git.files(containing: Self.ciphertextMarks) else { return }
+        encrypted.formUnion(found)
+        places.insert(place)
         // git-crypt and similar tools encrypt through a filter.
         for entry in await git.files("-v", "--recurse-submodules", "--", ":(attr:!filter)") {
             let file = "\(place)/\(String(decoding: entry.utf8.dropFirst(2), as: UTF8.self))"
@@ -26,10 +39,16 @@ struct TrackedFiles: Sendable {
         }
     }
 
-    func contains(_ path: Path) -> Bool { paths.contains(path.description[...]) }
+    func contains(_ path: Path) -> Bool {
+        paths.contains(path.description[...])
+            && (encrypted.isEmpty
+                || !places.contains { $0.contains(path) && encrypted.contains(path.relative(to: $0)) })
+    }
 
     /// Whether a path or its current version is a part of the repository, which says nothing about its values.
-    func knows(_ path: Path) -> Bool { contains(path) || trees.map { contains($0.current(path)) } == true }
+    func knows(_ path: Path) -> Bool {
+        paths.contains(path.description[...]) || trees.map { paths.contains($0.current(path).description[...]) } == true
+    }
 
     /// Returns a file that the rendering of a unit can read, and that git does not track.
     func untrackedInput(of unit: Unit, _ charts: LocalCharts) -> Path? {

@@ -62,8 +62,10 @@ extension Renderer {
             // Nothing applies a component alone, so it is no error that it is not checked.
             let finding = Finding(
                 rule: .unlistedFile, severity: .warning, line: 1,
-                message: "not checked: the component does not build alone, and no kustomization here includes it")
-            return Broken(findings: [Verdict(file: names[all[0].file], finding)])
+                message: "the component does not build alone, and no kustomization here includes it")
+            var verdict = Verdict(file: names[all[0].file], finding)
+            verdict.isUnused = true
+            return Broken(findings: [verdict])
         }
         if message.cause == .missingPart, all.contains(where: { !$0.omissions.isEmpty }) {
             return Withheld(message, remedy: "it may need the parts that are left out")

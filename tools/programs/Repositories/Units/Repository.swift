@@ -237,7 +237,9 @@ struct Repository {
             if !files.isEmpty { graph.add(.test, from: Path(resolving: manifest.origin.file), to: files) }
         }
         let count: Int = entries.count
-        entries.removeAll(where: OtherTools.owns(entry:))
+        // kubectl fails on a file that has an object and a document that is none.
+        let hasObject: Bool = entries.contains { $0.manifest.map(OtherTools.owns(_:)) == false }
+        entries.removeAll { OtherTools.owns(entry: $0) && ($0.manifest != nil || !hasObject) }
         otherToolsCount += count - entries.count
     }
 

@@ -11,7 +11,8 @@ enum ValuesFiles {
 
     /// Returns the files that have values and that no chart reads by itself.
     ///
-    /// Either the name of a file says so, or most of its keys are in the defaults of one of the charts.
+    /// Either the name of a file says so, or the defaults of a chart have one of its keys, or it is a map in the
+    /// directory of a chart that cannot read it.
     static func find(among files: [Path], for charts: [Chart]) -> [Path] {
         let defaults: [Set<String>] = charts.map { chart in
             chart.valuesFile.topKeys.union(chart.dependencies.flatMap { [$0.text("name"), $0.text("alias")] })
@@ -21,7 +22,8 @@ enum ValuesFiles {
                 return false
             }
             let keys: Set<String> = charts.isEmpty ? [] : file.topKeys
-            guard has(file) || defaults.contains(where: { $0.intersection(keys).count * 2 > keys.count }),
+            let isInChart: Bool = charts.contains { $0.directory.contains(file) && !$0.mayReadAnyFile }
+            guard has(file) || isInChart && !keys.isEmpty || defaults.contains(where: { !$0.isDisjoint(with: keys) }),
                 !file.hasObjectKeys
             else { return false }
             return Chart.leavesUnread(file) || !file.parent.lineage.contains { $0.appending(Chart.fileName).isFile }

@@ -86,10 +86,9 @@ struct Validate: AsyncParsableCommand {
             }
             let results: Results
             do { results = try await check() } catch let error as RepositoryError { throw CommandError(error) }
-            let unchecked: Set<Rule> = results.settings.failsOnUnchecked ? Rule.unchecked : []
-            let report = Report(
-                results.verdicts, errorRules: warningsAsErrors ? Set(Rule.allCases) : unchecked,
-                templatesWithoutOutput: results.templatesWithoutOutput)
+            let report = Report(results.verdicts, templatesWithoutOutput: results.templatesWithoutOutput) {
+                warningsAsErrors || results.settings.failsOnUnchecked && $0.isUnchecked
+            }
             try OutputFile.write(Array(report.rendered(as: json ? .json : format ?? .text).utf8), to: "-")
             if !changed { for line in results.omissions { LogOutput.writeLine(line) } }
             for file in results.unrelatedFiles { LogOutput.writeLine("skipped \(file), which leads to no object") }
