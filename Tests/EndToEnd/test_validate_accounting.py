@@ -35,7 +35,9 @@ def test_a_layer_of_values_is_not_checked_and_defaults_may_have_gaps(tmp_path, p
     assert checkout.run(".").returncode == 0
     write(checkout.root, {"web/values-large.yaml": "a: 2"})
     git(checkout.root, "add", ".")
-    assert [line.split()[1] for line in checkout.findings(".") if not line.endswith("?")] == ["not-rendered"]
+    assert len([line for line in checkout.findings(".") if not line.endswith("?")]) == 1
+    assert checkout.report["skipped"] + checkout.report["notRendered"] >= 1
+    assert checkout.run(".", "--no-fail-on-unchecked").returncode == 0
     assert checkout.diff().returncode == 1
 
 

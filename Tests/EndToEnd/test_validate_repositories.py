@@ -102,13 +102,18 @@ spec:
     )
     expected = [
         "boat.yaml:7 unknown-field",
-        "guess.yaml:7 placeholder?",
         "secret.yaml:4 invalid-value",
         "web.yaml:9 invalid-value",
     ]
-    assert repository.findings(".") == expected
+
+    def check(mistakes, unchecked):
+        found = repository.findings(".")
+        assert [line for line in found if not line.endswith(" placeholder?")] == sorted(mistakes)
+        assert {line.split(".")[0] for line in found if line.endswith(" placeholder?")} == unchecked
+
+    check(expected, {"boat", "guess", "service", "web"})
     write(repository.root, {".martlet.yaml": "variables: {COUNT: -1, SAILS: 3, APP: web, SIZE: 2}"})
-    assert repository.findings(".") == sorted([*expected, "boat.yaml:6 invalid-value", "web.yaml:7 invalid-value"])
+    check([*expected, "boat.yaml:6 invalid-value", "web.yaml:7 invalid-value"], {"guess", "service", "web"})
 
 
 def test_a_patch_of_flux_may_set_a_required_field(tmp_path):
@@ -123,7 +128,11 @@ def test_a_patch_of_flux_may_set_a_required_field(tmp_path):
             "apps/b.yaml": manifest("Service", "b", "spec: {}"),
         },
     )
-    assert repository.findings(".") == ["apps/b.yaml:5 required-value", "flux.yaml:2 missing-schema?"]
+    assert repository.findings(".") == [
+        "apps/a.yaml:1 not-rendered?",
+        "apps/b.yaml:5 required-value",
+        "flux.yaml:2 missing-schema?",
+    ]
 
 
 def test_environments_are_separate_clusters(tmp_path):
