@@ -134,14 +134,17 @@ def test_values_are_found_with_few_known_keys(tmp_path, name, text, rule):
 @pytest.mark.parametrize("kind", ["plain", "chart", "kustomization"])
 def test_what_is_decrypted_in_place_is_hidden(tmp_path, kind, ciphertext, step):
     def files(value):
+        def text(affinity):
+            return service() + f"\n  sessionAffinity: {affinity}"
+
         if kind == "chart":
-            return chart("web", f"port: {value}")
+            return chart("web", f"affinity: {value}", service=text("{{ .Values.affinity }}"))
         listing = {"kustomization.yaml": "resources: [web.yaml]"} if kind == "kustomization" else {}
-        return {"web.yaml": service(port=value), **listing}
+        return {"web.yaml": text(value), **listing}
 
     checkout = Checkout(tmp_path, files(ciphertext))
     git(checkout.root, "tag", "base")
-    write(checkout.root, files(918273645))
+    write(checkout.root, files("hunter2"))
     if step != "edited":
         git(checkout.root, "add", ".")
     if step == "committed":
@@ -150,4 +153,4 @@ def test_what_is_decrypted_in_place_is_hidden(tmp_path, kind, ciphertext, step):
     if step != "committed":
         runs.append(checkout.run("."))
     for done in runs:
-        assert "(hidden)" in done.stdout and "918273645" not in done.stdout + done.stderr
+        assert "(hidden)" in done.stdout and "hunter2" not in done.stdout + done.stderr

@@ -203,7 +203,8 @@ def test_every_values_file_is_parsed(tmp_path, name):
     assert found(repository, ".") == [*unused, f"{name}:2 duplicate-field?"]
     write(repository.root, {name: "port: 1\n host: a"})
     assert found(repository, ".") == [
-        f"{name}:2 " + ("build-failed" if name.startswith("charts") else "syntax?")
+        *unused,
+        f"{name}:2 " + ("build-failed" if name.startswith("charts") else "syntax?"),
     ]
 
 

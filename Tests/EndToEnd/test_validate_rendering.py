@@ -70,6 +70,9 @@ def test_findings_are_reported_once_at_their_source(tmp_path, renderer, is_windo
         "base/service.yaml:16 invalid-value",
         "live/more.yaml:6 invalid-value",
         "live/unused.yaml:1 unlisted-file?",
+        "live/unused.yaml:5 invalid-value",
+        "live/unused.yaml:5 required-value",
+        "live/unused.yaml:5 required-value",
         "test/kustomization.yaml:5 unknown-field",
     ]
 
