@@ -354,8 +354,8 @@ def test_the_hook_knows_what_other_units_render(tmp_path):
             "cluster/sync.yaml": manifest("Kustomization", "apps", "spec: {}", flux),
         },
     )
-    assert repository.findings(".") == ["cluster/sync.yaml:2 missing-schema?"]
-    assert repository.findings("--changed", "apps/web.yaml") == []
+    assert repository.findings(".") == ["apps/web.yaml:1 not-rendered?", "cluster/sync.yaml:2 missing-schema?"]
+    assert repository.findings("--changed", "apps/web.yaml") == ["apps/web.yaml:1 not-rendered?"]
 
 
 def test_the_documents_that_kustomize_drops_from_utf_16_are_checked(tmp_path):
