@@ -101,6 +101,7 @@ def test_validate_counts_what_it_does_not_render_as_deployed(tmp_path):
         "cluster/secret.yaml:1 not-rendered?",
         "cluster/set.yaml:5 not-rendered?",
         "web/web.yaml:7 invalid-value",
+        "web/web.yaml:7 placeholder?",
     ]
     assert "not rendered as deployed: 5 of 6 deployments" in repository.run(".").stderr
 
