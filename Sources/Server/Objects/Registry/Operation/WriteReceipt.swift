@@ -35,8 +35,8 @@ extension Registry {
                 return operation.verb == .create && operation.subresource == nil
             }
             if operation.verb == .delete { return try !stored.isBeingDeleted() }
-            return operation.verb == .update
-                && sentObject(in: operation)?.metadata.resourceVersion == "\(stored.revision.number)"
+            guard operation.verb == .update, let sent = sentObject(in: operation) else { return false }
+            return Int64(sent.metadata.resourceVersion) == stored.revision.number
         } catch {
             // Nothing is known about an object that cannot be read.
             return false
