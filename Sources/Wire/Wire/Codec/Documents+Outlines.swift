@@ -18,7 +18,7 @@ extension Documents {
         /// - Throws: If YAML becomes larger than an object can be, or has a number that JSON lacks.
         public mutating func json(of part: Outline) throws(Failure) -> [UInt8] {
             switch part.source {
-            case .json(let range, _): return Array(text[range])
+            case .json(_, let range, _): return Array(text[range])
             case .yaml(let node):
                 guard bytesLeft > 0 else {
                     throw Failure("yaml: document contains excessive aliasing", line: part.line)
@@ -121,8 +121,10 @@ extension Documents {
             var composer = YAMLComposer(span.extracting(range), linesBefore: linesBefore, endsLine: true)
             composer.nodesMax += range.count
             guard let document = try composer.document() else { return nil }
-            let dialect: YAMLError? =
-                composer.questionMark ?? YAMLDialect.escapedSlash(in: bytes[range], linesBefore: linesBefore)
+            var dialect: YAMLError? = composer.questionMark
+            if dialect == nil, composer.hasQuotedSlash {
+                dialect = YAMLDialect.escapedSlash(in: bytes[range], linesBefore: linesBefore)
+            }
             let remainder: Failure? = remainder(of: &composer).map { Failure($0, firstLine: linesBefore + 1) }
             if case .scalar(.null, _) = document.root.content, remainder == nil { return nil }
             return Outlined(

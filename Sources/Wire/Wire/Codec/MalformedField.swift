@@ -63,7 +63,7 @@ public struct MalformedField: Equatable, Sendable {
                 outline.members.map { (.key($0.key), $0.value) }
                 + outline.elements.enumerated().map { (.index($0.offset), $0.element) }
             for (step, part) in parts {
-                guard case .json(let range, _) = part.source, (range.lowerBound...range.upperBound).contains(offset)
+                guard case .json(_, let range, _) = part.source, (range.lowerBound...range.upperBound).contains(offset)
                 else { continue }
                 path.append(step)
                 outline = part

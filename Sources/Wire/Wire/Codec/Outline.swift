@@ -10,18 +10,36 @@ public struct Outline: Sendable {
 
     /// Where the value was read from.
     enum Source {
+        /// Its parts are outlined on demand: most readers need only a few fields of a large document.
         case yaml(YAMLNode)
         /// With the text of a number or a Boolean.
-        case json(Range<Int>, spelling: String?)
+        case json(Content, Range<Int>, spelling: String?)
     }
 
-    public let content: Content
     /// From 1. A member of a map has the line of its key.
     public let line: Int
     let source: Source
 
+    /// - Complexity: O(*n*) in the members or elements.
+    public var content: Content {
+        switch source {
+        case .json(let content, _, _): content
+        case .yaml(let node):
+            switch node.content {
+            case .scalar(.string(let text), _): .scalar(text)
+            case .scalar: .scalar(nil)
+            case .sequence(let elements): .list(elements.map { Outline($0, line: $0.line) })
+            case .mapping(let entries): .map(entries.map { ($0.key, Outline($0.value, line: $0.value.keyLine)) })
+            }
+        }
+    }
+
     /// The value of a key; nil if this is not a map or lacks the key.
-    public subscript(key: String) -> Outline? { members.last { $0.key == key }?.value }
+    public subscript(key: String) -> Outline? {
+        guard case .yaml(let node) = source else { return members.last { $0.key == key }?.value }
+        guard case .mapping(let entries) = node.content else { return nil }
+        return entries.last { $0.key == key }.map { Outline($0.value, line: $0.value.keyLine) }
+    }
 
     /// Empty if this is not a map.
     public var members: [(key: String, value: Outline)] { if case .map(let members) = content { members } else { [] } }
@@ -37,7 +55,7 @@ public struct Outline: Sendable {
     /// A string, or a number or a Boolean as it is written: `1.10`, `yes`. Nil for other values.
     public var spelling: String? {
         switch source {
-        case .json(_, let spelling): return spelling ?? text
+        case .json(_, _, let spelling): return spelling ?? text
         case .yaml(let node):
             guard case .scalar(let scalar, let spelling) = node.content, scalar != .null else { return nil }
             return text ?? spelling
@@ -69,6 +87,7 @@ public struct Outline: Sendable {
     }
 
     private func findDuplicates(_ path: inout [Step], _ found: inout [(path: String, line: Int)]) {
+        if case .yaml(let node) = source, !node.hasRepeatedKeys { return }
         switch content {
         case .scalar: break
         case .list(let elements):
@@ -92,16 +111,7 @@ public struct Outline: Sendable {
 }
 
 extension Outline {
-    init(_ node: YAMLNode, line: Int) {
-        let content: Content =
-            switch node.content {
-            case .scalar(.string(let text), _): .scalar(text)
-            case .scalar: .scalar(nil)
-            case .sequence(let elements): .list(elements.map { Outline($0, line: $0.line) })
-            case .mapping(let entries): .map(entries.map { ($0.key, Outline($0.value, line: $0.value.keyLine)) })
-            }
-        self.init(content: content, line: line, source: .yaml(node))
-    }
+    init(_ node: YAMLNode, line: Int) { self.init(line: line, source: .yaml(node)) }
 
     init(json: [UInt8], firstLine: Int) throws(JSONError) {
         self = try json.withCursor { (cursor) throws(JSONError) in
@@ -132,7 +142,7 @@ private struct JSONOutlineReader {
             content = .scalar(nil)
             if kind != .null { spelling = syntax.cursor.repairedString(start..<syntax.cursor.position) }
         }
-        return Outline(content: content, line: line, source: .json(start..<syntax.cursor.position, spelling: spelling))
+        return Outline(line: line, source: .json(content, start..<syntax.cursor.position, spelling: spelling))
     }
 
     private mutating func members() throws(JSONError) -> [(key: String, value: Outline)] {

@@ -49,6 +49,8 @@ struct YAMLEvents: ~Copyable {
     private var flowDepth = 0
     /// The first value that Kubernetes' parser would have ended at a question mark.
     private(set) var questionMark: YAMLError?
+    /// Whether a value between double quotes has a slash, which may have been escaped.
+    private(set) var hasQuotedSlash: Bool = false
 
     /// - Parameter endsLine: Whether to add a line end to a last line without one.
     init(_ bytes: RawSpan, linesBefore: Int = 0, endsLine: Bool = false) {
@@ -66,6 +68,7 @@ struct YAMLEvents: ~Copyable {
             if flowDepth > 0, event.style == .plain, questionMark == nil, text.utf8.contains(UInt8(ascii: "?")) {
                 questionMark = YAMLDialect.questionMark(line: event.line)
             }
+            if event.style == .doubleQuoted, text.utf8.contains(UInt8(ascii: "/")) { hasQuotedSlash = true }
             if let restored = respelling?.restored(text, isDoubleQuoted: event.style == .doubleQuoted) {
                 event.content = .scalar(restored, isImplicit: isImplicit)
             }

@@ -7,17 +7,28 @@ struct YAMLNode {
         case mapping([(key: String, value: YAMLNode)])
     }
 
-    let content: Content
+    var content: Content
     /// The number of nodes in it, including itself and all expanded aliases.
-    let count: Int
+    var count: Int
     /// The number of levels below it.
-    let height: Int
+    var height: Int
     /// From 1; an alias has its own line.
     var line: Int
     /// The line of its key, if it is the value of a mapping.
     var keyLine = 0
     /// Whether a merge key has added it to its mapping.
     var isMerged = false
+    /// Whether it is a mapping whose keys ascend, as in generated files. Then no key is repeated.
+    var hasSortedKeys: Bool = false
+    /// Whether a key is repeated in it, at any level.
+    var hasRepeatedKeys: Bool = false
+
+    /// Counts an element, or the value of an entry.
+    fileprivate mutating func account(for part: YAMLNode) {
+        count += part.count
+        height = max(height, 1 + part.height)
+        if part.hasRepeatedKeys { hasRepeatedKeys = true }
+    }
 }
 
 /// One document of a file.
@@ -32,6 +43,8 @@ struct YAMLDocument {
 /// Composes documents from events. ``InputLimits/documentDepthMax`` limits a tree's depth, ``InputLimits/yamlNodesMax`` its
 /// nodes with all aliases expanded.
 struct YAMLComposer: ~Copyable {
+    private static let usualEntryCount: Int = 4
+
     private var events: YAMLEvents
     private var anchors: [String: YAMLNode] = [:]
     private var repeated: [String] = []
@@ -46,6 +59,7 @@ struct YAMLComposer: ~Copyable {
     }
 
     var questionMark: YAMLError? { events.questionMark }
+    var hasQuotedSlash: Bool { events.hasQuotedSlash }
 
     /// The next document, or nil after the last.
     mutating func document() throws(YAMLError) -> YAMLDocument? {
@@ -113,19 +127,39 @@ struct YAMLComposer: ~Copyable {
 
     private mutating func sequence(_ depth: Int, _ line: Int) throws(YAMLError) -> YAMLNode {
         var elements: [YAMLNode] = []
+        var sequence = YAMLNode(content: .sequence([]), count: 1, height: 1, line: line)
         while true {
             let event = try events.next()
             if case .sequenceEnd = event.content { break }
-            elements.append(try node(event, depth: depth + 1))
+            let element: YAMLNode = try node(event, depth: depth + 1)
+            sequence.account(for: element)
+            elements.append(element)
         }
-        return YAMLNode(
-            content: .sequence(elements), count: elements.reduce(1) { $0 + $1.count },
-            height: 1 + (elements.map(\.height).max() ?? 0), line: line)
+        sequence.content = .sequence(elements)
+        return sequence
     }
 
     private mutating func mapping(_ depth: Int, _ line: Int) throws(YAMLError) -> YAMLNode {
         var entries: [(key: String, value: YAMLNode)] = []
+        entries.reserveCapacity(Self.usualEntryCount)
+        var mapping = YAMLNode(content: .mapping([]), count: 1, height: 1, line: line, hasSortedKeys: true)
+        // Empty while the keys are sorted.
         var keys: TextSet = []
+        func add(_ key: String, _ value: YAMLNode) throws(YAMLError) {
+            entriesLeft -= 1 + key.utf8.count / 32
+            guard entriesLeft >= 0 else { throw YAMLError("document contains excessive aliasing", line: 0) }
+            if mapping.hasSortedKeys, !entries.isEmpty, !(entries[entries.count - 1].key < key) {
+                mapping.hasSortedKeys = false
+                keys = TextSet(entries.map(\.key))
+            }
+            mapping.count += 1 + key.utf8.count / 64
+            mapping.account(for: value)
+            entries.append((key, value))
+            guard !mapping.hasSortedKeys, !keys.insert(key).inserted else { return }
+            mapping.hasRepeatedKeys = true
+            guard repeated.count < InputLimits.issuesMax else { return }
+            repeated.append("line \(value.line): key \(goQuoted(key.utf8)) already set in map")
+        }
         while true {
             let event = try events.next()
             if case .mappingEnd = event.content { break }
@@ -133,23 +167,14 @@ struct YAMLComposer: ~Copyable {
             let next = try events.next()
             var value = try node(next, depth: depth + 1)
             value.keyLine = event.line
-            let added: [(key: String, value: YAMLNode)] =
-                try event.isMergeKey
-                ? YAMLComposer.merged(value, isAlias: next.isAlias)
-                : [(YAMLComposer.name(key, event.line), value)]
-            for entry in added {
-                entriesLeft -= 1 + entry.key.utf8.count / 32
-                guard entriesLeft >= 0 else { throw YAMLError("document contains excessive aliasing", line: 0) }
-                let isNew = keys.insert(entry.key).inserted
-                guard !isNew, repeated.count < InputLimits.issuesMax else { continue }
-                let name = goQuoted(entry.key.utf8)
-                repeated.append("line \(entry.value.line): key \(name) already set in map")
+            if event.isMergeKey {
+                for entry in try YAMLComposer.merged(value, isAlias: next.isAlias) { try add(entry.key, entry.value) }
+            } else {
+                try add(YAMLComposer.name(key, event.line), value)
             }
-            entries += added
         }
-        return YAMLNode(
-            content: .mapping(entries), count: entries.reduce(1) { $0 + 1 + $1.key.utf8.count / 64 + $1.value.count },
-            height: 1 + (entries.map(\.value.height).max() ?? 0), line: line)
+        mapping.content = .mapping(entries)
+        return mapping
     }
 
     /// The entries of a merge key. In a list of mappings, the first one that has a key applies.

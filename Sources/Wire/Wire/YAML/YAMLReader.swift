@@ -99,14 +99,17 @@ public struct YAMLAsJSON: Sendable {
             if elements.isEmpty { writer.append(separator) }
             writer.append(UInt8(ascii: "]"))
         case .mapping(let entries):
-            var last: [TextKey: YAMLNode] = [:]
-            for entry in entries { last[entry.key] = entry.value }
+            // The sort is stable, so that the last of equal keys stays the last.
+            let sorted = node.hasSortedKeys ? entries : entries.sorted { $0.key < $1.key }
             var separator = UInt8(ascii: "{")
-            for entry in last.sorted(by: { $0.key.text < $1.key.text }) {
+            for index in sorted.indices {
+                if node.hasRepeatedKeys, index + 1 < sorted.count, sorted[index].key == sorted[index + 1].key {
+                    continue
+                }
                 writer.append(separator)
-                writer.appendJSON(entry.key.text)
+                writer.appendJSON(sorted[index].key)
                 writer.append(UInt8(ascii: ":"))
-                try write(entry.value, into: &writer)
+                try write(sorted[index].value, into: &writer)
                 separator = UInt8(ascii: ",")
             }
             if entries.isEmpty { writer.append(separator) }

@@ -52,18 +52,22 @@ enum YAMLScalar: Equatable {
 
     /// The value of a plain text without a tag.
     init(plain text: String) {
-        switch text {
-        case "", "~", "null", "Null", "NULL": self = .null
-        case "y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON":
-            self = .bool(true)
-        case "n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF":
-            self = .bool(false)
-        case ".nan", ".NaN", ".NAN": self = .double(.nan)
-        case ".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF": self = .double(.infinity)
-        case "-.inf", "-.Inf", "-.INF": self = .double(-.infinity)
-        default: self = YAMLScalar(number: text) ?? .string(text)
-        }
+        let word: YAMLScalar? = text.utf8.count <= Self.wordBytesMax ? Self.words[text] : nil
+        self = word ?? YAMLScalar(number: text) ?? .string(text)
     }
+
+    private static let wordBytesMax: Int = 5
+    private static let words: [String: YAMLScalar] = {
+        let spellings: [(YAMLScalar, [String])] = [
+            (.null, ["", "~", "null", "Null", "NULL"]),
+            (.bool(true), ["y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"]),
+            (.bool(false), ["n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF"]),
+            (.double(.nan), [".nan", ".NaN", ".NAN"]),
+            (.double(.infinity), [".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF"]),
+            (.double(-.infinity), ["-.inf", "-.Inf", "-.INF"]),
+        ]
+        return Dictionary(uniqueKeysWithValues: spellings.flatMap { value, words in words.map { ($0, value) } })
+    }()
 
     private init?(number text: String) {
         guard let first = text.utf8.first,
