@@ -47,9 +47,11 @@ public struct EncodedObject: Sendable {
     /// Returns why the object could not be read or written back if it were stored; nil if it could.
     ///
     /// An object that an earlier version has stored beyond the limits can be changed while it stays readable.
-    func roundTripProblem(replacing old: EncodedObject?) -> ProtobufError? {
+    func roundTripProblem(replacing old: EncodedObject?, keepsSpec: Bool = false) -> ProtobufError? {
         func problem(of object: EncodedObject) -> ProtobufError? {
-            do throws(ProtobufError) { try ObjectCodec.checkRoundTrip(object.bytes, as: object.type) } catch {
+            do throws(ProtobufError) {
+                try ObjectCodec.checkRoundTrip(object.bytes, as: object.type, keepsSpec: keepsSpec)
+            } catch {
                 return error
             }
             return nil

@@ -145,7 +145,8 @@ extension Registry {
         {
             return .stored(current.stored)
         }
-        let problem: ProtobufError? = object.roundTripProblem(replacing: current?.stored)
+        let keepsSpec: Bool = operation.subresource.map { $0.name == "status" } ?? false
+        let problem: ProtobufError? = object.roundTripProblem(replacing: current?.stored, keepsSpec: keepsSpec)
         if let problem, problem.reason != .tooBig { return .unreadable(problem) }
         guard writes(operation) else {
             // As in Kubernetes, the dry run of a create returns the resourceVersion that it was sent.

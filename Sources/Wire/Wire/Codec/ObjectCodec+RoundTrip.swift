@@ -7,15 +7,20 @@ extension ObjectCodec {
     private static let spareLevels: Int = 8
 
     /// Checks that every version of this program can read an object's stored bytes, and that a client can send them back.
-    public static func checkRoundTrip(_ bytes: [UInt8], as type: MessageType) throws(ProtobufError) {
+    ///
+    /// - Parameter keepsSpec: Whether the object replaces one with the same spec, whose depth has been checked.
+    public static func checkRoundTrip(
+        _ bytes: [UInt8], as type: MessageType, keepsSpec: Bool = false
+    ) throws(ProtobufError) {
         let isCanonical: Bool = bytes.withCursor { CanonicalForm.has($0, type) }
-        let object: Message = try bytes.withRawSpan { (span) throws(ProtobufError) in
+        var object: Message = try bytes.withRawSpan { (span) throws(ProtobufError) in
             if isCanonical { return Message(bytes, EncodedPart(type.index, 0..<bytes.count)) }
             return try ProtobufDecoder.decode(span, 0..<bytes.count, as: type, depthMax: InputLimits.depthMax).message
         }
         var sentBytes: Int = bytes.count
         // The schemas of other kinds limit their depth, and their clients can use protobuf.
         if type.isCustom || type.group == "apiextensions.k8s.io" {
+            if keepsSpec, !type.isCustom { object["spec"] = nil }
             let json: [UInt8] = encode(object, .json)
             guard !json.withCursor({ $0.nests(deeperThan: InputLimits.documentDepthMax - spareLevels) }),
                 !Value.map(object.content).json.withCursor({ $0.nests(deeperThan: InputLimits.depthMax) })

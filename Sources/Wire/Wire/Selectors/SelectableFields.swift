@@ -1,8 +1,8 @@
 /// The fields by which objects of a type can be selected.
 public struct SelectableFields: Sendable {
     private let paths: [String: [FieldPath]]
-    /// Includes the fields that the definition of a custom kind lists.
-    private var structure: StructuralSchema?
+    /// Its definition lists more fields. Asking for them compiles its schema, which most lists do not need.
+    private var customType: MessageType?
     /// The kind has more than the two fields that all kinds have.
     private let isOwn: Bool
 
@@ -25,13 +25,14 @@ public struct SelectableFields: Sendable {
         let metadata =
             type.resource?.isNamespaced == true
             ? ["metadata.name", "metadata.namespace"] : ["metadata.name"]
-        structure = type.structure
+        customType = type
         var paths: [String: [FieldPath]] = [:]
         for field in metadata { paths[field] = FieldPath(field, in: type).map { [$0] } }
-        for field in structure?.selectableFields ?? [] { paths[field] = [] }
         self.paths = paths
         isOwn = true
     }
+
+    private var definedFields: [String] { customType?.structure?.selectableFields ?? [] }
 
     /// Checks that all fields of a selector are supported.
     ///
@@ -39,6 +40,7 @@ public struct SelectableFields: Sendable {
     public func check(_ selector: FieldSelector) throws(SelectorError) {
         for requirement in selector.requirements where paths[requirement.field] == nil {
             let field = requirement.field
+            if definedFields.contains(field) { continue }
             throw SelectorError(
                 isOwn
                     ? "field label not supported: \(field)"
@@ -69,12 +71,12 @@ public struct SelectableFields: Sendable {
 
     /// The values of all fields in `object`, to match it against many selectors.
     public func texts(in object: Message) -> [String: String] {
-        Dictionary(uniqueKeysWithValues: paths.keys.map { ($0, text(of: $0, in: object)) })
+        Dictionary((definedFields + paths.keys).map { ($0, text(of: $0, in: object)) }) { first, _ in first }
     }
 
     /// The first of a field's sources that is not empty.
     public func text(of field: String, in object: Message) -> String {
-        if let text = structure?.selectableText(of: field, in: object.content) { return text }
+        if let text = customType?.structure?.selectableText(of: field, in: object.content) { return text }
         for path in paths[field] ?? [] {
             let text = path.text(in: object)
             if !text.isEmpty { return text }

@@ -56,7 +56,8 @@ enum DefinitionRules {
             }
         }
         guard spendForServing(new) else { return }
-        errors.at("spec") { DefinitionChecks(new.spec, old: old).run(&$0) }
+        // A stored spec has passed these checks, or is exempt from them: see `DefinitionOptions`.
+        if new.spec != old?.spec { errors.at("spec") { DefinitionChecks(new.spec, old: old).run(&$0) } }
         if let old { checkImmutable(new, old, &errors) }
         errors.at("status.acceptedNames") { DefinitionNames.check(new.status.acceptedNames, &$0) }
         checkStoredVersions(new, &errors)

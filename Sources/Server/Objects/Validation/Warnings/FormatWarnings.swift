@@ -8,6 +8,7 @@ enum FormatWarnings {
         _ new: ApiextensionsV1.CustomResourceDefinition,
         old: ApiextensionsV1.CustomResourceDefinition?
     ) -> [Diagnostic] {
+        guard new.spec != old?.spec else { return [] }
         let known = Set(old.map(unrecognized) ?? [])
         return unrecognized(in: new).filter { !known.contains($0) }
             .map { format in
