@@ -159,15 +159,33 @@ struct KubeconfigTests {
         }
     }
 
-    @Test("in the working directory must name a server on this machine")
-    func otherMachine() throws {
-        func check(_ cluster: String, _ trust: KubeconfigTrust) throws {
-            try trust.check(cluster: KubeconfigEntry(yaml: Array(cluster.utf8), folder: ""), user: KubeconfigEntry())
+    @Test("that names no namespace gets the namespace of the pod, as in client-go")
+    func namespaceInPod() throws {
+        let folder: String = NSTemporaryDirectory() + "/\(UUID().uuidString)"
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
+        func write(_ text: String, to name: String) throws {
+            try text.write(toFile: "\(folder)/\(name)", atomically: false, encoding: .utf8)
         }
-        try check("server: https://[::1]:6443", .workingDirectory)
-        for cluster in ["server: https://127.0.0.1.test", "server: https://localhost\nproxy-url: http://a.test"] {
-            #expect(throws: KubeconfigError.self) { try check(cluster, .workingDirectory) }
-            try check(cluster, .named)
+        func namespace(_ file: String?, _ variables: [String: String]) throws -> String {
+            try Kubeconfig.load(
+                path: file.map { "\(folder)/\($0)" }, context: nil, KubeconfigOverrides(), environment: variables,
+                accountFolder: folder
+            ).namespace ?? ""
+        }
+        try write(text, to: "unset")
+        try write(text.replacing("user: admin}", with: "user: admin, namespace: default}"), to: "set")
+        try write("runners\n", to: "namespace")
+        try write("CA", to: "ca.crt")
+        let pod: [String: String] = ["KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443"]
+        let named: [String: String] = pod.merging(["POD_NAMESPACE": "named"]) { $1 }
+        #expect(try namespace("unset", named) == "", "without a token, it is not a pod")
+        try write("secret", to: "token")
+        #expect(try namespace("unset", ["POD_NAMESPACE": "named"]) == "")
+        #expect(try namespace("set", named) == "default")
+        for file in ["unset", nil] {
+            #expect(try namespace(file, pod) == "runners")
+            #expect(try namespace(file, named) == "named")
         }
     }
 

@@ -18,26 +18,36 @@ def checkout(tmp_path, monkeypatch):
     LOCAL.parent.mkdir()
 
 
-def token(user, cluster=None, path=LOCAL):
+def token(user, path=LOCAL):
     LOCAL.write_text(json.dumps({
         "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
-        "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1", **(cluster or {})}}],
+        "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1"}}],
         "users": [{"name": "a", "user": user}] if user else []}))
     return credentials.read(kubeconfig.load(path, None)).token
 
 
-@pytest.mark.parametrize(("user", "cluster"), [
-    (PLUGIN, {}), ({"tokenFile": LOCAL.name}, {}), ({"client-key": LOCAL.name, "client-certificate": LOCAL.name}, {}),
-    ({}, {"server": "https://other.test"}), ({}, {"proxy-url": "http://other.test"}),
-])
-def test_a_file_in_the_working_directory_must_be_named(user, cluster):
-    with pytest.raises(KubeconfigError, match="if you trust it"):
-        token(user, cluster, path=None)
-    token(user, cluster)
+def test_a_file_in_the_working_directory_must_be_named(monkeypatch):
+    monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
+    with pytest.raises(KubeconfigError, match="no kubeconfig was found"):
+        token({"token": "a"}, path=None)
+
+
+def test_a_pod_has_its_own_default_namespace(tmp_path, monkeypatch):
+    token(None)
+    monkeypatch.setattr(kubeconfig, "_SERVICE_ACCOUNT", tmp_path)
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+    monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
+    monkeypatch.delenv("POD_NAMESPACE", raising=False)
+    (tmp_path / "namespace").write_text("runners\n")
+    assert kubeconfig.load(LOCAL, None).namespace == "default"
+    (tmp_path / "token").write_text("a")
+    assert [kubeconfig.load(path, None).namespace for path in (LOCAL, None)] == ["runners"] * 2
+    monkeypatch.setenv("POD_NAMESPACE", "named")
+    assert [kubeconfig.load(path, None).namespace for path in (LOCAL, None)] == ["named"] * 2
 
 
 def test_files_that_kubectl_accepts():
-    assert token({"token": "a"}, path=None) == "a"
+    assert token({"token": "a"}) == "a"
     assert token({"token": "a", "tokenFile": "missing"}) == "a"
     assert token(None) == ""
 

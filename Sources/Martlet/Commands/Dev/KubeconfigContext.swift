@@ -18,7 +18,10 @@ struct KubeconfigContext {
             let content = kubeconfig.items(list).first?.asMap?[key] ?? .map(ValueMap())
             entries[list] = .map(ValueMap([("name", .string(name)), (key, content)]))
         }
-        let names: [(key: String, value: Value)] = [("cluster", .string(name)), ("user", .string(name))]
+        // Without a namespace, clients in a pod would use the pod's.
+        let names: [(key: String, value: Value)] = [
+            ("cluster", .string(name)), ("user", .string(name)), ("namespace", .string("default")),
+        ]
         entries["contexts"] = .map(ValueMap([("name", .string(name)), ("context", .map(ValueMap(names)))]))
         self.name = name
         self.entries = entries

@@ -249,7 +249,7 @@ struct ClusterIdentity: Sendable {
                 client-key-data: \(Base64.encode(keyPEM))
             contexts:
             - name: martlet
-              context: {cluster: martlet, user: admin}
+              context: {cluster: martlet, user: admin, namespace: default}
             current-context: martlet
 
             """

@@ -2,11 +2,8 @@
 
 import base64
 import binascii
-import ipaddress
 import json
 import os
-import socket
-import urllib.parse
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -15,7 +12,6 @@ import yaml
 
 from martlet.bulk.errors import KubeconfigError
 
-_LOCAL = "martlet-data/admin.kubeconfig"
 _SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
@@ -78,7 +74,7 @@ class Kubeconfig:
 
 
 def load(path: str | os.PathLike[str] | None, context: str | None) -> Kubeconfig:
-    """Uses the first of: `path`, $KUBECONFIG, martlet-data/admin.kubeconfig, ~/.kube/config, the service account."""
+    """Uses the first of: `path`, $KUBECONFIG, ~/.kube/config, the service account."""
     files = [Path(path)] if path is not None else _find()
     if not files:
         if context is None and os.environ.get("KUBERNETES_SERVICE_HOST"):
@@ -104,32 +100,16 @@ def load(path: str | os.PathLike[str] | None, context: str | None) -> Kubeconfig
     chosen = find("context", context)
     # As in kubectl, a user without an entry is anonymous.
     user = sections.get(("user", chosen.text("user")), Section({}, chosen.file))
-    config = Kubeconfig(find("cluster", chosen.text("cluster")), user, chosen.text("namespace") or "default")
-    if path is None and not os.environ.get("KUBECONFIG") and files == [Path(_LOCAL)]:
-        _check_local(config)
-    return config
+    return Kubeconfig(find("cluster", chosen.text("cluster")), user, chosen.text("namespace") or _default_namespace())
 
 
-def _check_local(config: Kubeconfig) -> None:
-    """The working directory may be somebody else's checkout."""
-    found = [name for name in ("exec", "tokenFile", "client-key") if config.user.fields.get(name)]
-    if config.cluster.fields.get("proxy-url"):
-        found.append("proxy-url")
-    if not _is_this_machine(config.cluster.text("server")):
-        found.append("a server on another machine")
-    if found:
-        raise KubeconfigError(f"{_LOCAL} has {found[0]}: if you trust it, pass its path or set KUBECONFIG")
-
-
-def _is_this_machine(server: str) -> bool:
-    try:
-        url = urllib.parse.urlsplit(server)
-        address = ipaddress.ip_address("127.0.0.1" if url.hostname == "localhost" else url.hostname or "")
-        with socket.socket(socket.AF_INET if address.version == 4 else socket.AF_INET6) as probe:
-            probe.bind((str(address), 0))
-    except (ValueError, OSError):
-        return False
-    return "@" not in url.netloc
+def _default_namespace() -> str:
+    """As in client-go, a program in a pod uses the pod's namespace."""
+    if not (os.environ.get("KUBERNETES_SERVICE_HOST") and os.environ.get("KUBERNETES_SERVICE_PORT")
+            and (_SERVICE_ACCOUNT / "token").is_file()):
+        return "default"
+    file = _SERVICE_ACCOUNT / "namespace"
+    return os.environ.get("POD_NAMESPACE") or (_read(file).decode().strip() if file.exists() else "") or "default"
 
 
 def _find() -> list[Path]:
@@ -138,8 +118,8 @@ def _find() -> list[Path]:
         if not files:
             raise KubeconfigError(f"KUBECONFIG is {listed}, but there is no such file")
         return files
-    usual = [_LOCAL, os.path.expanduser("~/.kube/config")]
-    return [Path(name) for name in usual if os.path.exists(name)][:1]
+    usual = os.path.expanduser("~/.kube/config")
+    return [Path(usual)] if os.path.exists(usual) else []
 
 
 def _in_cluster() -> Kubeconfig:
@@ -147,7 +127,7 @@ def _in_cluster() -> Kubeconfig:
     server = f"https://{f'[{host}]' if ':' in host else host}:{os.environ.get('KUBERNETES_SERVICE_PORT', '443')}"
     token = _SERVICE_ACCOUNT / "token"
     return Kubeconfig(Section({"server": server, "certificate-authority": "ca.crt"}, token),
-                      Section({"tokenFile": "token"}, token), _read(_SERVICE_ACCOUNT / "namespace").decode().strip())
+                      Section({"tokenFile": "token"}, token), _default_namespace())
 
 
 def _read(file: Path) -> bytes:

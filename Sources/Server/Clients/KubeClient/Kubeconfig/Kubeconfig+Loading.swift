@@ -8,10 +8,8 @@ import Wire
 
 extension Kubeconfig {
     /// The sources of ``load(path:context:environment:)``, for the help of a flag.
-    public static let defaults: String = "$KUBECONFIG, \(localPath), ~/.kube/config, or the pod's service account"
-    /// What `martlet serve` writes in the working directory.
-    static let localPath: String = "martlet-data/admin.kubeconfig"
-    private static let accountFolder: String = "/var/run/secrets/kubernetes.io/serviceaccount"
+    public static let defaults: String = "$KUBECONFIG, ~/.kube/config, or the pod's service account"
+    static let accountFolder: String = "/var/run/secrets/kubernetes.io/serviceaccount"
 
     /// Finds the configuration of a command, as kubectl does.
     ///
@@ -25,20 +23,19 @@ extension Kubeconfig {
     }
 
     static func load(
-        path: String?, context: String?, _ overrides: KubeconfigOverrides, environment: [String: String]
+        path: String?, context: String?, _ overrides: KubeconfigOverrides, environment: [String: String],
+        accountFolder: String = Kubeconfig.accountFolder
     ) throws(KubeconfigError) -> Kubeconfig {
         let listed: [String] = (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
-        let usual: [String] = [localPath] + (environment["HOME"].map { ["\($0)/.kube/config"] } ?? [])
-        let exists: (String) -> Bool = FileManager.default.fileExists(atPath:)
-        let paths: [String] =
-            path.map { [$0] } ?? (listed.isEmpty ? Array(usual.filter(exists).prefix(1)) : listed.filter(exists))
+        let candidates: [String] = listed.isEmpty ? ["\(environment["HOME"] ?? "~")/.kube/config"] : listed
+        let paths: [String] = path.map { [$0] } ?? candidates.filter(FileManager.default.fileExists(atPath:))
         guard !paths.isEmpty || overrides.namesServer else {
             if context == nil, overrides.clusterName == nil, overrides.userName == nil,
                 let config = try inCluster(overrides, environment: environment, folder: accountFolder)
             {
                 return config
             }
-            let missing: String = (listed.isEmpty ? usual : listed).joined(separator: " or ")
+            let missing: String = candidates.joined(separator: " or ")
             throw KubeconfigError("there is no \(missing): name a file with --kubeconfig or KUBECONFIG")
         }
         var files: [KubeconfigEntry] = []
@@ -47,9 +44,9 @@ extension Kubeconfig {
                 throw path == nil ? KubeconfigError("\(name): \(error)") : error
             }
         }
-        let trust: KubeconfigTrust = path == nil && listed.isEmpty && paths == [localPath] ? .workingDirectory : .named
         return try Kubeconfig(
-            files: files, context: context, overrides: overrides, environment: environment, trust: trust,
+            files: files, context: context, overrides: overrides,
+            defaultNamespace: podNamespace(environment: environment, folder: accountFolder), environment: environment,
             plugins: PluginPolicy(environment: environment))
     }
 
@@ -65,7 +62,7 @@ extension Kubeconfig {
         let known: String? = own.first { Files.resolved($0) == Files.resolved(path) }
         return try Kubeconfig(
             files: [try KubeconfigEntry(path: known ?? path)], context: context, environment: environment,
-            trust: known == nil && context == nil ? .recognized : .named,
+            isTrusted: known != nil || context != nil,
             plugins: PluginPolicy(environment: environment))
     }
 
@@ -98,22 +95,33 @@ extension Kubeconfig {
         else { return nil }
         let server = "https://\(host.contains(":") ? "[\(host)]" : host):\(port)"
         let cluster = ValueMap([("server", .string(server)), ("certificate-authority", .string("ca.crt"))])
-        let namespace: Data? = FileManager.default.contents(atPath: "\(folder)/namespace")
         return try Kubeconfig(
             context: "in-cluster",
-            namespace: overrides.namespace
-                ?? namespace.map { String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace } },
+            namespace: overrides.namespace ?? podNamespace(environment: environment, folder: folder),
             cluster: overrides.applied(toCluster: KubeconfigEntry(fields: cluster, folder: folder)),
             user: overrides.applied(
                 toUser: KubeconfigEntry(fields: ValueMap([("tokenFile", .string("token"))]), folder: folder)),
             environment: environment)
     }
 
+    /// The namespace of a command in a pod, unless its flags or its context name one; nil outside of a pod.
+    private static func podNamespace(environment: [String: String], folder: String) -> String? {
+        func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
+        guard variable("KUBERNETES_SERVICE_HOST") != nil, variable("KUBERNETES_SERVICE_PORT") != nil,
+            Files.isFile("\(folder)/token")
+        else { return nil }
+        let file: Data = FileManager.default.contents(atPath: "\(folder)/namespace") ?? Data()
+        let own: String = String(decoding: file, as: UTF8.self).filter { !$0.isWhitespace }
+        return variable("POD_NAMESPACE") ?? (own.isEmpty ? nil : own)
+    }
+
     /// The first file that has a current context, or an entry with a name, wins.
+    ///
+    /// - Parameter isTrusted: False if the user may take the file for a dump.
     private init(
         files: [KubeconfigEntry], context chosen: String? = nil, overrides: KubeconfigOverrides = KubeconfigOverrides(),
-        environment: [String: String] = ProcessInfo.processInfo.environment, trust: KubeconfigTrust = .named,
-        plugins: PluginPolicy? = nil
+        defaultNamespace: String? = nil, environment: [String: String] = ProcessInfo.processInfo.environment,
+        isTrusted: Bool = true, plugins: PluginPolicy? = nil
     ) throws(KubeconfigError) {
         // As in client-go, a name that is left out is the empty name, which an entry can have.
         func lookUp(_ key: String, _ name: String) throws(KubeconfigError) -> KubeconfigEntry? {
@@ -143,12 +151,23 @@ extension Kubeconfig {
         // As in kubectl, a user without an entry is anonymous, unless a flag names it.
         let user: KubeconfigEntry? = try lookUp("user", overrides.userName ?? ownUser ?? "")
         if user == nil, let userName = overrides.userName { throw missing("user", userName) }
-        try trust.check(cluster: cluster ?? KubeconfigEntry(), user: user ?? KubeconfigEntry())
-        let namespace: String? = try context.text("namespace")
+        if !isTrusted, let action = try user?.riskyAction() {
+            throw KubeconfigError(
+                "it is a kubeconfig that \(action): if you trust it, add --context or list it in KUBECONFIG")
+        }
+        let namespace: String? = try context.text("namespace") ?? defaultNamespace
         try self.init(
             context: name, namespace: overrides.namespace ?? namespace,
             cluster: overrides.applied(toCluster: cluster ?? KubeconfigEntry()),
             user: overrides.applied(toUser: user ?? KubeconfigEntry()),
             environment: environment, plugins: plugins)
+    }
+}
+
+extension KubeconfigEntry {
+    /// What a user's entry does besides sending its own credentials.
+    fileprivate func riskyAction() throws(KubeconfigError) -> String? {
+        if try entry("exec") != nil { return "runs a command (exec)" }
+        return try text("tokenFile") == nil ? nil : "sends another file (tokenFile)"
     }
 }

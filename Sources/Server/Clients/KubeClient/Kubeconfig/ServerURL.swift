@@ -1,3 +1,6 @@
+import Posix
+import Wire
+
 /// The parts of a URL such as `https://127.0.0.1:6443/prefix`.
 public struct ServerURL: Hashable, Sendable {
     public let isSecure: Bool
@@ -8,6 +11,11 @@ public struct ServerURL: Hashable, Sendable {
 
     /// `127.0.0.1:6443`, `[::1]:6443`
     public var authority: String { "\(host.contains(":") ? "[\(host)]" : host):\(port)" }
+
+    /// Whether traffic to a host stays on this machine. Resolves no name.
+    public static func isThisMachine(_ host: String) -> Bool {
+        host == "localhost" || IPAddress(host)?.isLoopback == true || Files.hostAddresses.contains(host)
+    }
 
     /// As in kubectl, a server without a scheme uses plain HTTP.
     init(of cluster: KubeconfigEntry) throws(KubeconfigError) {
