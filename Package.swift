@@ -415,7 +415,7 @@ targets += group(
         module(
             "Repositories",
             uses: """
-                APIErrors CSandbox Encodings KubeClient Manifests OfflineValidation PKI Posix
+                APIErrors CSandbox Encodings Manifests OfflineValidation PKI Posix
                 Timeouts Transport Wire
                 """),
         module(

@@ -525,7 +525,7 @@ def test_submit_and_export(server, tmp_path):
     done = wire("submit", "-f", folder)
     assert done.returncode == 1, done.stderr
     assert f"{folder}/a.yaml, line 8: ConfigMap: " in done.stderr and "2 of 3 objects created" in done.stderr
-    assert wire("submit", "--apply", "-f", folder / "b.json", folder / "a.yaml").returncode == 1
+    assert wire("apply", "-f", folder / "b.json", folder / "a.yaml").returncode == 1
     exported = wire("export", "-n", "moved", "v1/configmaps")
     assert yaml.safe_load(exported.stdout) == {
         "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "one", "namespace": "moved"}, "data": {"v": "1"}}
@@ -534,22 +534,22 @@ def test_submit_and_export(server, tmp_path):
                                 timeout=PATIENCE_SECONDS, env={**os.environ, "KUBECONFIG": str(server.kubeconfig)})
     assert everything.returncode == 0, everything.stderr
     assert "one" in [one["metadata"]["name"] for one in yaml.safe_load_all(everything.stdout) if one["kind"] == "ConfigMap"]
-    again = wire("submit", "-f", "-", "--apply", input=exported.stdout)
-    assert (again.returncode, again.stderr) == (0, "1 of 1 objects applied\n")
+    again = wire("apply", "-f", "-", input=exported.stdout)
+    assert again.returncode == 0, again.stderr
     assert wire("submit", "-f", tmp_path / "none").returncode == 66
-    refused = wire("submit", "--apply", "--atomic", "-n", "moved", "-f", folder / "a.yaml", "-",
+    refused = wire("apply", "--atomic", "-n", "moved", "-f", folder / "a.yaml", "-",
                    input=exported.stdout.replace("one", "two"))
     assert refused.returncode == 1 and "line 8: ConfigMap: " in refused.stderr and "0 of 3 objects applied" in refused.stderr
     assert names(server, "moved") == ["one"]
 
 
-def test_submit_applies_the_versions_of_a_cluster_scoped_object_in_order(server):
+def test_apply_sends_the_versions_of_a_cluster_scoped_object_in_order(server):
     versions = [{"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
                  "metadata": {"name": "of-chart", "namespace": f"chart-{number}", "labels": {"v": str(number)}}}
                 for number in range(3)]
-    done = subprocess.run([BIN / "martlet-wire", "submit", "--apply", "-f", "-", "--kubeconfig", server.kubeconfig],
+    done = subprocess.run([BIN / "martlet-wire", "apply", "-f", "-", "--kubeconfig", server.kubeconfig],
                           input=yaml.safe_dump_all(versions), capture_output=True, text=True, timeout=PATIENCE_SECONDS)
-    assert (done.returncode, done.stderr) == (0, "3 of 3 objects applied\n")
+    assert done.returncode == 0, done.stderr
     assert server.get("/apis/rbac.authorization.k8s.io/v1/clusterroles/of-chart")["metadata"]["labels"] == {"v": "2"}
 
 

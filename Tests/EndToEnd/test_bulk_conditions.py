@@ -416,14 +416,14 @@ def test_the_default_name_completes_a_target(site):
     assert (code, body["metadata"]["name"]) == (200, "default")
 
 
-def test_submit_can_leave_the_fields_of_others(site):
+def test_apply_leaves_the_fields_of_others_unless_it_is_forced(site):
     admin = site.clients[0]
     admin.add(create("configmaps", "default/owned", data={"by": "other"}))
     text = json.dumps(
-        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "owned"}, "data": {"by": "submit"}}
+        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "owned"}, "data": {"by": "apply"}}
     )
-    for flags, status, owner in [(["--no-force-conflicts"], 1, "other"), ([], 0, "submit")]:
-        words = [BIN / "martlet-wire", "submit", "--kubeconfig", admin.plane.kubeconfig, "--apply", *flags, "-f", "-"]
+    for flags, status, owner in [([], 1, "other"), (["--force-conflicts"], 0, "apply")]:
+        words = [BIN / "martlet-wire", "apply", "--kubeconfig", admin.plane.kubeconfig, *flags, "-f", "-"]
         assert subprocess.run(words, input=text, text=True, check=False).returncode == status
         assert admin.get("configmaps", "default/owned")["data"] == {"by": owner}
 

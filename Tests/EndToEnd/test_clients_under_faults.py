@@ -81,21 +81,21 @@ def test_drain_and_rebalance_finish_without_downtime(tmp_path: pathlib.Path, see
 
 
 @pytest.mark.parametrize("seed", seeds([1, 2]))
-@pytest.mark.parametrize("flags", [[], ["--apply"], ["--atomic"]], ids=["create", "apply", "atomic"])
-def test_submit_creates_each_object_once(tmp_path: pathlib.Path, seed: int, flags: list[str]) -> None:
-    count = 5 if "--atomic" in flags else 100
+@pytest.mark.parametrize("words", [["submit"], ["apply"], ["submit", "--atomic"]], ids=["create", "apply", "atomic"])
+def test_submit_creates_each_object_once(tmp_path: pathlib.Path, seed: int, words: list[str]) -> None:
+    count = 5 if "--atomic" in words else 100
     objects = [
         {
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "data": {"number": str(number)},
-            "metadata": {"name": f"m{number}"} if number % 2 or flags else {"generateName": "m-"},
+            "metadata": {"name": f"m{number}"} if number % 2 or words != ["submit"] else {"generateName": "m-"},
         }
         for number in range(count)
     ]
     with FaultyPlane(tmp_path, ADMIN, seed, "--simulated-nodes=0", *API_ONLY) as plane:
         (tmp_path / "maps.json").write_text("\n".join(map(json.dumps, objects)))
-        martlet(plane, "submit", "-f", tmp_path / "maps.json", *flags, program="martlet-wire")
+        martlet(plane, *words, "-f", tmp_path / "maps.json", program="martlet-wire")
         stored = json.loads(plane.curl("/api/v1/namespaces/default/configmaps")[1])["items"]
         assert sorted(int(one["data"]["number"]) for one in stored) == list(range(count))
         assert martlet(plane, "export", "configmaps", program="martlet-wire").count("number:") == count

@@ -73,6 +73,18 @@ def test_manifests_are_applied_before_the_command(environment, kubectl, tmp_path
     assert (done.returncode, done.stdout) == (0, "default shop"), done.stderr
 
 
+def test_kustomizations_and_subdirectories_are_applied_with_kubectls_field_manager(environment, kubectl, tmp_path):
+    text = "{apiVersion: v1, kind: Secret, metadata: {name: %s}, type: Opaque}"
+    for name, content in {"plain/in/a.yaml": text % "a", "blue/b.yaml": text % "b",
+                          "blue/kustomization.yaml": "{namePrefix: blue-, resources: [b.yaml]}"}.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(content)
+    environment = {**environment, "PATH": f"{os.path.dirname(kubectl)}:{environment['PATH']}"}
+    done = dev(environment, "--apply", tmp_path / "blue", "--apply", tmp_path / "plain", "--", kubectl, "get",
+               "secrets", "--show-managed-fields", "-o", "jsonpath={..metadata.name} {..manager}")
+    assert (done.returncode, done.stdout) == (0, "a blue-b kubectl kubectl"), done.stderr
+
+
 def test_the_command_does_not_run_if_a_manifest_is_rejected(environment, tmp_path):
     (tmp_path / "bad.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: Bad}}")
     done = dev(environment, "--apply", tmp_path / "bad.yaml", "--", "echo", "ran")

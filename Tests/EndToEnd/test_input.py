@@ -52,7 +52,7 @@ def untyped(item, **metadata):
 
 
 def encoded(document):
-    return run("martlet-wire", "encode", input=json.dumps(document).encode()).stdout
+    return run("martlet-wire", "encode", "--validate=warn", input=json.dumps(document).encode()).stdout
 
 
 def as_bytes(content):
@@ -138,6 +138,8 @@ FORMS = {
     ),
 }
 NAMES = sorted(f"pod-{form}-{letter}" for form in FORMS for letter in "ab")
+# They have files that are not manifests, which only the commands that search for objects skip.
+MIXED = ("directory", "links", "troubleshoot")
 
 
 @pytest.fixture(scope="module")
@@ -146,7 +148,7 @@ def inputs(tmp_path_factory):
     root = tmp_path_factory.mktemp("input")
     paths = [save(root / name, form(pod(f"pod-{name}-a"), pod(f"pod-{name}-b"))) for name, form in FORMS.items()]
     paths.append(save(root / "node", json.dumps(NODE)))
-    return lambda flag: [word for path in paths for word in (flag, path)]
+    return lambda flag, without=(): [word for path in paths if path.name not in without for word in (flag, path)]
 
 
 def names(output):
@@ -157,7 +159,6 @@ def names(output):
     "command, flag",
     [
         ("martlet-wire decode", "-f"),
-        ("martlet-wire encode --validate=strict", "-f"),
         ("martlet-wire validate -o junit", "-f"),
         ("martlet scheduler replay --strategy spread --json", "--from"),
     ],
@@ -170,16 +171,21 @@ def test_dev_reads_every_form(inputs):
     assert names(run("martlet", "dev", *inputs("--from"), "--", kubectl_program(), "get", "pods").stdout) == NAMES
 
 
-def test_advise_and_submit_read_each_object_once(inputs, plane):
+def test_a_search_reads_each_object_once(inputs):
     assert json.loads(run("martlet", "scheduler", "advise", "--json", *inputs("--from")).stdout)["runningPods"] == len(
         NAMES
     )
-    done = run("martlet-wire", "submit", "--dry-run", "--kubeconfig", plane.kubeconfig, *inputs("-f"))
-    assert f"{len(NAMES) + 1} of {len(NAMES) + 1} objects created".encode() in done.stderr
     assert (
         b"skipped 14 files without Kubernetes objects, 3 hidden paths, 1 archive (name one to read it), 1 broken link, "
         b"1 link to a parent directory\n"
-    ) in done.stderr
+    ) in run("martlet-wire", "decode", *inputs("-f")).stderr
+
+
+def test_encode_and_submit_read_every_form_of_manifests(inputs, plane):
+    expected = [name for name in NAMES if name.split("-")[1] not in MIXED]
+    assert names(run("martlet-wire", "encode", *inputs("-f", without=MIXED)).stdout) == expected
+    done = run("martlet-wire", "submit", "--dry-run", "--kubeconfig", plane.kubeconfig, *inputs("-f", without=MIXED))
+    assert f"{len(expected) + 1} of {len(expected) + 1} objects created".encode() in done.stderr
 
 
 def test_a_compressed_snapshot_is_not_taken_for_a_dump(inputs, tmp_path):
@@ -275,20 +281,20 @@ PAUSED = {
 
 
 def test_converting_does_not_change_an_apply(plane):
-    def submit(content, *flags):
-        return run("martlet-wire", "submit", *flags, "--kubeconfig", plane.kubeconfig, "-f", "-", input=content).stderr
+    def send(command, content):
+        return run("martlet-wire", *command.split(), "--kubeconfig", plane.kubeconfig, "-f", "-", input=content).stderr
 
     resume = {**PAUSED, "spec": {"paused": False}}
     for document in (PAUSED, resume, {**PAUSED, "spec": {"strategy": None, "template": {"spec": {"containers": []}}}}):
         assert (
             yaml.safe_load(run("martlet-wire", "decode", input=encoded({**document, "unknown": 0})).stdout) == document
         )
-    submit(encoded(PAUSED))
-    assert b"warning" not in submit(encoded(resume), "--apply")
+    send("submit", encoded(PAUSED))
+    assert b"warning" not in send("apply --force-conflicts", encoded(resume))
     stored = plane.get("/apis/apps/v1/namespaces/default/deployments/web")
     owned = [entry["fieldsV1"] for entry in stored["metadata"]["managedFields"] if entry["operation"] == "Apply"]
     assert "paused" not in stored["spec"] and owned == [{"f:spec": {"f:paused": {}}}]
-    assert b"encode the source again" in submit(b"k8s\0\n\x0f\n\x02v1\x12\tConfigMap\x12\x05\n\x03\n\x01a", "--apply")
+    assert b"encode the source again" in send("apply", b"k8s\0\n\x0f\n\x02v1\x12\tConfigMap\x12\x05\n\x03\n\x01a")
 
 
 def test_a_kustomization_is_rendered_or_rejected(tmp_path, plane):
@@ -296,7 +302,7 @@ def test_a_kustomization_is_rendered_or_rejected(tmp_path, plane):
         tmp_path / "app",
         {"kustomization.yaml": "namePrefix: blue-\nresources: [a.yaml]\n", "a.yaml": yaml.dump(PAUSED)},
     )
-    submit = ["martlet-wire", "submit", "--apply", "--kubeconfig", plane.kubeconfig, "-f"]
+    submit = ["martlet-wire", "submit", "--kubeconfig", plane.kubeconfig, "-f"]
     assert b"app is a kustomization" in run(*submit, tmp_path, status=65).stderr
     assert b"unpack it first" in run(*submit, "-", input=tar({"app/kustomization.yaml": ""}), status=65).stderr
     assert b"on the PATH" in run(*submit, tmp_path / "app", env={"PATH": str(tmp_path)}, status=66).stderr
@@ -306,6 +312,8 @@ def test_a_kustomization_is_rendered_or_rejected(tmp_path, plane):
 
 def test_a_name_that_is_not_utf_8_is_reported(tmp_path):
     save(tmp_path, {"a.yaml": yaml.dump(NODE), "caf\udce9/b.yaml": yaml.dump(NODE)})
-    assert b"1 path whose name is not UTF-8" in run("martlet-wire", "encode", "-f", tmp_path).stderr
+    assert b"1 path whose name is not UTF-8" in run("martlet-wire", "decode", "-f", tmp_path).stderr
+    assert b"its name is not UTF-8" in run("martlet-wire", "encode", "-f", tmp_path, status=65).stderr
+    (tmp_path / "caf\udce9").rename(tmp_path / "cafe")
     save(tmp_path / "caf\udce9.yaml", yaml.dump(NODE))
     assert b"not UTF-8; rename it" in run("martlet-wire", "encode", "-f", tmp_path, status=66).stderr

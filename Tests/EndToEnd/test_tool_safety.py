@@ -98,13 +98,23 @@ def assert_escaped(text):
 def test_an_unnamed_kubeconfig_runs_no_command_and_sends_no_file(plane, tmp_path, user):
     (tmp_path / "token").write_text("admin-token")
     configure(plane.url, user, LOCAL)
-    for line in (EXPORT, "martlet scheduler advise", "martlet store status", f"martlet dev --from {LOCAL} -- true"):
-        status, text = run(line)
-        assert status == 64 and "if you trust it" in text
+    status, text = run(f"martlet dev --from {LOCAL} -- true")
+    assert status == 64 and "if you trust it" in text
     assert not os.path.exists("ran")
     output(EXPORT, KUBECONFIG=LOCAL)
-    shutil.copy(plane.kubeconfig, LOCAL)
-    output(EXPORT)
+
+
+@pytest.mark.parametrize("line", [EXPORT, "martlet-wire apply -f map", "martlet-wire submit --dry-run -f map",
+                                  "martlet scheduler advise", "martlet store status"])
+def test_commands_use_the_cluster_of_kubectl_and_none_in_the_working_directory(plane, line):
+    save("map", manifest("ConfigMap", line.split()[1]))
+    configure(plane.url, {"token": "admin-token"}, LOCAL)
+    status, text = run(line)
+    assert status == 64 and ".kube/config: name a file with --kubeconfig" in text
+    configure(plane.url, PLUGIN, LOCAL)
+    configure(plane.url, {"token": "admin-token"})
+    output(line)
+    assert not os.path.exists("ran")
 
 
 @pytest.mark.parametrize("line", ["martlet dev --from .kube/config", "martlet dev --from other --context a",
@@ -167,7 +177,7 @@ def test_files_with_secrets_are_private(plane, tmp_path):
 def test_sops_secrets_are_rejected(plane):
     configure(plane.url, {"token": "admin-token"})
     save("secret", manifest("Secret", "sops", stringData={"a": "ENC[AES256_GCM,data:AA==]"}, sops={"mac": "ENC[]"}))
-    for command in ("submit", "submit --apply --validate ignore", "encode"):
+    for command in ("submit", "apply --validate=ignore", "encode"):
         status, text = run(f"martlet-wire {command} -f secret")
         assert status != 0 and "sops decrypt" in text
     assert plane.curl("/api/v1/namespaces/default/secrets/sops")[0] == 404
@@ -180,7 +190,7 @@ def test_control_characters_of_files_are_escaped(plane):
     node = manifest("Node", CONTROLS, **{CONTROLS: 1})
     save("node", node)
     save("kind", manifest(CONTROLS, "a"))
-    for command in ("submit --dry-run", "encode -o encoded", "validate", "validate --json", "decode --json"):
+    for command in ("submit --dry-run", "encode --validate warn -o encoded", "validate", "validate --json", "decode --json"):
         for file in ("node", "kind"):
             assert_escaped(run(f"martlet-wire {command} -f {file}")[1])
     # The twin names the node when it fails to create its Lease, which a shorter command may not wait for.

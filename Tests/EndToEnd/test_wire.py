@@ -65,7 +65,7 @@ def test_decoding_adds_nothing_to_what_is_in_the_bytes():
 
 
 @pytest.mark.parametrize("command, stdin, code, said", [
-    ("encode", b"", 65, "there is no document in it"),
+    ("encode", b"", 65, "there is no object in standard input"),
     ("decode", b"", 65, "there is no object in it"),
     ("inspect", b"", 65, "there is no object in it"),
     ("encode", b"a: [", 65, "yaml: line 1: did not find expected node content"),
@@ -88,12 +88,20 @@ def test_what_is_wrong_is_said_in_a_line(command, stdin, code, said):
     assert done.stderr.startswith(b"martlet-wire: ")
 
 
-def test_what_kubernetes_would_warn_of_is_told():
-    done = wire("encode", stdin=POD + b"spec: {nodeNam: x}\n")
+def test_an_unknown_field_is_an_error_and_a_duplicate_key_a_warning():
+    source = POD + b"spec: {nodeNam: x}\n"
+    done = wire("encode", stdin=source)
+    assert (done.returncode, done.stdout) == (65, b"")
+    assert b'unknown field "spec.nodeNam" (line 4; did you mean "nodeName"?)' in done.stderr
+    done = wire("encode", "--validate=warn", stdin=source)
     assert done.returncode == 0 and done.stdout[:4] == b"k8s\0"
     assert b'document 1, line 1: warning: unknown field "spec.nodeNam"' in done.stderr
-    assert b'(line 4; did you mean "nodeName"?)' in done.stderr
-    assert wire("encode", "--validate=strict", stdin=POD + b"spec: {nodeNam: x}\n").returncode == 65
+    assert wire("encode", stdin=done.stdout).returncode == 65
+    for source in (POD + b"spec: {nodeName: x, nodeName: z}\n",
+                   b'{"apiVersion": "v1", "kind": "Pod", "spec": {"nodeName": "x", "nodeName": "z"}}'):
+        done = wire("encode", stdin=source)
+        assert done.returncode == 0 and done.stderr.count(b'warning: duplicate field "spec.nodeName"') == 1
+        assert b"nodeName: z" in out("decode", stdin=done.stdout)
 
 
 def test_all_files_directories_and_custom_resources_are_converted(tmp_path):

@@ -58,6 +58,7 @@ spec: {group: down.example.com, version: v1, groupPriorityMinimum: 1, versionPri
 """
 MISSPELLED = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: typo, namespace: default}\ndta: {}\n"
 REPEATED = MISSPELLED.replace("dta: {}", "data: {a: b, a: c}")
+REPEATED_IN_JSON = '"metadata": {"name": "typo"}, "data": {"a": "b", "a": "c"}}'
 
 
 class Wire:
@@ -108,26 +109,30 @@ def server(request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> Iterator[W
 
 
 def test_nothing_is_dropped_silently(server: Wire) -> None:
-    assert 'unknown field "dta"' in server.submit(MISSPELLED, "--validate=strict", status=1)
-    assert 'duplicate field "data.a" (line 4)' in server.submit(REPEATED, "--validate=strict", status=1)
-    assert 'warning: duplicate field "data.a" (line 4)' in server.submit(REPEATED, "--dry-run")
-    assert "does not match --namespace" in server.submit(MISSPELLED, "-n", "other", "--validate=strict", status=1)
-    assert 'warning: its namespace "default" does not match' in server.submit(MISSPELLED, "-n", "other", "--dry-run")
-    assert server.submit(MISSPELLED, "--dry-run", "--validate=ignore") == "1 of 1 objects created (dry run)\n"
-    assert 'warning: unknown field "dta" (line 4; did you mean "data"?)' in server.submit(MISSPELLED)
-    assert "already exists" in server.submit(MISSPELLED, status=1)
-    for invalid in ("data: {a b: c}", "data: {a: 1}"):
-        for flag in ("--dry-run", "--apply"):
-            assert ", line 4: ConfigMap: " in server.submit(MISSPELLED.replace("dta: {}", invalid), flag, status=1)
-
+    assert 'unknown field "dta"' in server.submit(MISSPELLED, status=1)
+    for repeated in (REPEATED, '{"apiVersion": "v1", "kind": "ConfigMap",\n\n\n' + REPEATED_IN_JSON):
+        assert 'warning: duplicate field "data.a" (line 4)' in server.submit(repeated, "--dry-run")
+    assert "does not match --namespace" in server.submit(REPEATED, "-n", "other", status=1)
     encoded = pathlib.Path(server.kubeconfig).with_name("encoded.pb")
+    encode: list[str | pathlib.Path] = [BIN / "martlet-wire", "encode", "--validate=warn", "-o", encoded]
+    subprocess.run(encode, input=MISSPELLED, text=True, check=True)
+    done = server.run("submit", "-f", str(encoded))
+    assert done.returncode == 1 and 'unknown field "dta"' in done.stderr
+    assert server.submit(MISSPELLED, "--dry-run", "--validate=ignore") == "1 of 1 objects created (dry run)\n"
+    assert 'warning: unknown field "dta" (line 4; did you mean "data"?)' in server.submit(MISSPELLED, "--validate=warn")
+    assert "already exists" in server.submit(REPEATED, status=1)
+    for invalid in ("data: {a b: c}", "data: {a: 1}"):
+        for words in (("submit", "--dry-run"), ("apply",)):
+            done = server.run(*words, "-f", "-", stdin=MISSPELLED.replace("dta: {}", invalid))
+            assert done.returncode == 1 and ", line 4: ConfigMap: " in done.stderr
+
     source = MISSPELLED.replace("typo", "encoded").replace("dta", "data")
-    subprocess.run([BIN / "martlet-wire", "encode", "-o", encoded], input=source, text=True, check=True)
+    subprocess.run(encode, input=source, text=True, check=True)
     assert server.run("submit", "--dry-run", "-f", str(encoded)).stderr == "1 of 1 objects created (dry run)\n"
 
     assert "2 of 7 objects created (dry run); 5 not checked" in server.submit(SHOP, "--dry-run")
     assert "7 of 7 objects created" in server.submit(SHOP)
-    assert "7 of 7 objects applied" in server.submit(SHOP, "--apply")
+    assert server.run("apply", "-f", "-", stdin=SHOP).returncode == 0
     assert list(server.objects("bt,svc", "jobs.batch", "-n", "shop", "-o", "yaml")) == [
         "Boat/ferry",
         "Service/db",
@@ -147,6 +152,38 @@ def test_nothing_is_dropped_silently(server: Wire) -> None:
         *("Namespace/shop", "Boat/ferry", "Service/web", "Service/db", "Endpoints/web", "Job/once", "ConfigMap/typo"),
         *("CustomResourceDefinition/boats.example.com", "APIService/v1.down.example.com"),
     }
+
+
+WEB = """
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  selector: {matchLabels: {app: web}}
+  template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: web}]}}
+---
+{apiVersion: v1, kind: Secret, metadata: {name: signing}}
+"""
+
+
+def test_applying_the_manifests_to_a_copy_keeps_replicas_and_generated_keys(tmp_path: pathlib.Path) -> None:
+    wire, kubectl = start(tmp_path / "server")
+    kubectl("apply", "-f-", stdin=WEB)
+    kubectl("scale", "deployment", "web", "--replicas=7")
+    kubectl("patch", "secret", "signing", "-p", '{"data": {"key": "a2V5"}}')
+    exported = wire.export("deployments,secrets", "-n", "default")
+    saved = kubectl("get", "deployments,secrets", "-o", "yaml")
+    assert "last-applied" in saved and "last-applied" not in exported
+    for copy in (exported, saved):
+        for uses_kubectl in (False, True):
+            kubectl("delete", "-f-", stdin=WEB)
+            wire.submit(copy)
+            if uses_kubectl:
+                kubectl("apply", "--server-side", "-f-", stdin=WEB)
+            else:
+                assert wire.run("apply", "-f", "-", stdin=WEB).returncode == 0
+            assert kubectl.json("get", "deployment", "web")["spec"]["replicas"] == 7
+            assert kubectl.json("get", "secret", "signing")["data"] == {"key": "a2V5"}
 
 
 def test_a_copy_keeps_its_volumes(tmp_path: pathlib.Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import os
 import select
 import signal
@@ -89,19 +90,21 @@ class Cluster:
         return os.pread(descriptor, os.fstat(descriptor).st_size, 0).decode(errors="replace")
 
     def apply(self, *paths: FilePath, namespace: str | None = None) -> None:
-        """Applies the manifests in files and directories with server-side apply.
+        """Applies the manifests in files and directories with `martlet-wire apply --force-conflicts -R`.
 
         A directory with a kustomization is rendered with the kustomize or kubectl on the PATH.
 
         Raises:
             ClusterError: An object was rejected. The message has its file and line.
         """
-        words = ["martlet-wire", "submit", "--apply", "--kubeconfig", str(self.kubeconfig)]
+        words = ["martlet-wire", "apply", "--force-conflicts", "--kubeconfig", str(self.kubeconfig)]
         words += ["--namespace", namespace] if namespace else []
-        done = subprocess.run([*words, "-f", *map(os.path.abspath, paths)], executable=BINARY,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
-        if done.returncode:
-            raise ClusterError(done.stderr.strip())
+        for is_rendered, group in itertools.groupby(map(os.path.abspath, paths), _is_kustomization):
+            for source in [["-k", path] for path in group] if is_rendered else [["-R", "-f", *group]]:
+                done = subprocess.run([*words, *source], executable=BINARY, stdin=subprocess.DEVNULL,
+                                      capture_output=True, text=True, errors="replace")
+                if done.returncode:
+                    raise ClusterError(done.stderr.strip())
 
     def settle(self, *, namespace: str | None = None, seconds: float = 3, timeout: float | None = None,
                ignore: str | Iterable[str] = ()) -> None:
@@ -181,3 +184,7 @@ class Cluster:
 def as_paths(paths: FilePath | Iterable[FilePath]) -> list[FilePath]:
     """Returns one path or several as a list."""
     return [paths] if isinstance(paths, str | os.PathLike) else list(paths)
+
+
+def _is_kustomization(path: str) -> bool:
+    return any(Path(path, name).is_file() for name in ("kustomization.yaml", "kustomization.yml", "Kustomization"))

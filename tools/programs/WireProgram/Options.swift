@@ -88,7 +88,8 @@ struct TextWriter: ~Copyable {
 
 extension FieldValidation: ExpressibleByArgument {
     static let help = ArgumentHelp(
-        "Whether unknown and duplicate fields are errors, warnings or ignored.", valueName: "mode")
+        "Whether unknown fields are errors, warnings or ignored. A duplicate key is at most a warning.",
+        valueName: "mode")
 
     /// Also accepts kubectl's `true` and `false`.
     package init?(argument: String) {

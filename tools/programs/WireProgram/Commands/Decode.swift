@@ -17,7 +17,13 @@ struct Decode: ParsableCommand {
             var writer = try output.writer()
             var files = ObjectFiles(for: .conversion)
             var skipped: [CommandError] = []
-            for file in try files.plainFiles(at: input.paths) {
+            var directories: [(path: String, names: [String])] = []
+            let found: [InputFile] = try files.files(at: input.paths) { path, names in
+                directories.append((path, names))
+                return true
+            }
+            for directory in directories { try ObjectFiles.checkIsPlain(directory.path, names: directory.names) }
+            for file in found {
                 try files.read(file) { entry in
                     switch entry {
                     case .success(let manifest): try writer.append(json: json(of: manifest))

@@ -6,12 +6,12 @@ import Posix
 import Transport
 import Wire
 
-struct Encode: ParsableCommand {
+struct Encode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Convert YAML or JSON, with one or more documents, to protobuf.",
         discussion: """
             Custom resources have no protobuf encoding. They stay JSON inside Kubernetes' envelope. An unknown field \
-            gets a warning, and `apply` rejects the encoded object as it rejects its source.
+            is an error, and a duplicate key gets a warning.
             """)
 
     @OptionGroup var input: Input
@@ -19,25 +19,16 @@ struct Encode: ParsableCommand {
     @Flag(help: "Compress the output with gzip.")
     var gzip = false
     @Option(name: .customLong("validate"), help: FieldValidation.help)
-    var fieldValidation = FieldValidation.warn
+    var fieldValidation = FieldValidation.strict
 
-    func run() throws {
-        try reporting {
+    func run() async throws {
+        try await reporting {
             guard output.format == nil else {
                 throw CommandError(.usage, "-o names a file: use `decode --\(output.path)`, or -o ./\(output.path)")
             }
-            var objects: [[UInt8]] = []
-            var files = ObjectFiles(for: .conversion)
-            for file in try files.plainFiles(at: input.paths) {
-                try files.read(file) { entry in
-                    objects.append(try encode(entry.mapError { CommandError($0, at: $0.origin.documentPlace) }.get()))
-                }
-            }
-            files.reportSkipped()
-            guard !objects.isEmpty else {
-                throw CommandError(.data, "\(InputFile.names(input.paths)): there is no document in it")
-            }
-            let bytes = Frames.join(objects)
+            var list = ManifestList(for: .conversion)
+            for path in input.paths { try await list.read(path) }
+            let bytes: [UInt8] = Frames.join(try list.all().map(encode))
             try OutputFile.write(gzip ? try GzippedMessage.compress(bytes, level: 6) : bytes, to: output.path)
         }
     }
@@ -50,9 +41,9 @@ struct Encode: ParsableCommand {
         guard !manifest.isEncrypted else {
             throw CommandError(.data, "\(manifest.origin.documentPlace): \(Manifest.encryptionProblem)")
         }
+        try report(manifest.duplicateIssues, of: manifest, fieldValidation == .ignore ? .ignore : .warn)
         guard !manifest.identity.isCustom || Schema.kind(manifest.identity.apiVersion, manifest.identity.kind) != nil
         else {
-            try report(manifest.duplicateIssues, of: manifest)
             try checking(manifest) { _ = try Value(json: manifest.bytes) }
             return Frames.envelope(json: manifest.bytes, of: manifest.identity)
         }
@@ -61,8 +52,7 @@ struct Encode: ParsableCommand {
             throw CommandError(
                 .data, "\(manifest.origin.documentPlace): \(error.explanation)\(malformedField(in: manifest))")
         }
-        let duplicates: [String] = manifest.duplicateIssues
-        try report(duplicates + read.issues.map(\.text).filter { !duplicates.contains($0) }, of: manifest)
+        try report(read.issues.map(\.text), of: manifest, fieldValidation)
         return try checking(manifest) {
             // The record of the written fields adds to the object's size and depth.
             let bytes: [UInt8] = try WrittenFields.encode(read, source: manifest.bytes)
@@ -82,10 +72,10 @@ struct Encode: ParsableCommand {
         }
     }
 
-    private func report(_ issues: [String], of manifest: Manifest) throws {
+    private func report(_ issues: [String], of manifest: Manifest, _ mode: FieldValidation) throws {
         guard !issues.isEmpty else { return }
         let place: String = manifest.origin.documentPlace
-        switch fieldValidation {
+        switch mode {
         case .strict: throw CommandError(.data, "\(place): \(issues.map(manifest.located).joined(separator: ", "))")
         case .warn: for issue in issues { LogOutput.writeLine("\(place): warning: \(manifest.located(issue))") }
         case .ignore: break

@@ -33,7 +33,7 @@ struct Submit: AsyncParsableCommand {
     @Flag(help: "Have the server check the objects, and store nothing.")
     var dryRun = false
     @Option(name: .customLong("validate"), help: FieldValidation.help)
-    var fieldValidation = FieldValidation.warn
+    var fieldValidation = FieldValidation.strict
 
     func run() async throws {
         try await reporting {
@@ -51,22 +51,9 @@ struct Submit: AsyncParsableCommand {
 
     private func read() async throws -> [Manifest] {
         var list = ManifestList()
-        var files = ObjectFiles()
-        // A later version of an object replaces an earlier one, so the paths keep their order.
-        var plainPaths: [String] = []
         for path in paths {
-            guard Kustomize.isKustomization(path) else {
-                plainPaths.append(path)
-                continue
-            }
-            for file in try files.plainFiles(at: plainPaths) { try files.read(file) { try list.add($0) } }
-            plainPaths = []
-            try list.add(rendered: try await Kustomize.render(path), from: path)
+            if Kustomize.isKustomization(path) { try await list.render(path) } else { try await list.read(path) }
         }
-        for file in try files.plainFiles(at: plainPaths) { try files.read(file) { try list.add($0) } }
-        files.reportSkipped()
-        if apply { return try list.asJSON(from: paths) { (manifest) throws(DecodeError) in try manifest.json() } }
-        // As in kubectl. For an apply, it is a precondition.
-        return try list.all(from: paths).map { $0.removingMetadata("resourceVersion") }
+        return try list.all().map(\.forCreate)
     }
 }

@@ -6,6 +6,10 @@ extension ValueMap {
     /// Has the policy of a volume or a snapshot before it was set to Retain.
     static let originalPolicyAnnotation = "martlet.dev/original-reclaim-policy"
 
+    /// A server-side apply takes over all fields of whoever has written this annotation, and removes those that its
+    /// manifest lacks. After a copy, these would be all fields of the object.
+    static let lastAppliedAnnotation: String = "kubectl.kubernetes.io/last-applied-configuration"
+
     private static let serverMetadata = [
         "uid", "resourceVersion", "creationTimestamp", "generation", "managedFields", "selfLink", "ownerReferences",
         "deletionTimestamp", "deletionGracePeriodSeconds",
@@ -17,6 +21,7 @@ extension ValueMap {
         let phase: String = text("status", "phase")
         self["status"] = nil
         remove(Self.serverMetadata, from: "metadata")
+        remove([Self.lastAppliedAnnotation], from: "metadata", "annotations")
         switch identity.qualifiedKind {
         case "PersistentVolume":
             // The UID of a deleted claim keeps a new claim of that name from getting its data.
@@ -76,5 +81,18 @@ extension ValueMap {
         remove(["selector"], from: "spec")
         remove(labels, from: "metadata", "labels")
         remove(labels, from: "spec", "template", "metadata", "labels")
+    }
+}
+
+extension Manifest {
+    /// Returns the object without what `kubectl get` leaves in it, and a create must not have.
+    var forCreate: Manifest {
+        var manifest: Manifest = removingMetadata("resourceVersion")
+        guard manifest.bytes.contains(text: ValueMap.lastAppliedAnnotation), var object = manifest.content else {
+            return manifest
+        }
+        object.remove([ValueMap.lastAppliedAnnotation], from: "metadata", "annotations")
+        manifest.bytes = Value.map(object).json
+        return manifest
     }
 }

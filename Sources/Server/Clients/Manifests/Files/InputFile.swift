@@ -41,6 +41,7 @@ package struct InputError: Error, CustomStringConvertible {
 package struct SkippedFiles: Sendable {
     package enum Reason: CaseIterable, Sendable {
         case foreign, hidden, ignored, archive, brokenLink, linkToParent, invalidName, subdirectory, vendored
+        case otherExtension, linkToDirectory
     }
 
     package var counts: [Reason: Int] = [:]
@@ -63,6 +64,8 @@ package struct SkippedFiles: Sendable {
             case .linkToParent: "\(count) link\(plural) to a parent directory"
             case .invalidName: "\(count) path\(plural) whose name is not UTF-8 (rename one to read it)"
             case .subdirectory: "\(count) \(count == 1 ? "subdirectory" : "subdirectories") (see -R)"
+            case .otherExtension: "\(count) file\(plural) with another extension (name one to read it)"
+            case .linkToDirectory: "\(count) link\(plural) to a directory (name one to read it)"
             case .vendored: "\(count) tree\(plural) of vendored Go modules"
             }
         }

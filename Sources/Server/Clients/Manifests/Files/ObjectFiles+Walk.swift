@@ -65,8 +65,6 @@ extension ObjectFiles {
             let type: mode_t? = try Self.type(of: path)
             if ignore?.ignores("\(real)/\(name)", isDirectory: type == S_IFDIR) == true {
                 skipped.add(.ignored)
-            } else if !isRecursive, Files.isDirectory(path) {
-                skipped.add(.subdirectory)
             } else if type == S_IFDIR {
                 try search(path, "\(real)/\(name)", ignore, &walk, entering)
             } else if type == S_IFLNK, Files.isDirectory(path) {

@@ -7,10 +7,10 @@ package struct ObjectFiles {
     package var skipped = SkippedFiles()
     /// Whether the search of a directory skips what git ignores.
     package var skipsIgnored: Bool = false
-    /// Whether the search of a directory includes its subdirectories.
-    package var isRecursive: Bool = true
     /// Of the files that are read in directories and archives.
     package var extensions: Set<String> = ["yaml", "yml", "json", "pb", "bin", "gz"]
+    /// Whether an archive has the files of ``manifests(at:isRecursive:entering:)``, and each counts as named.
+    package var expectsManifests: Bool = false
     package let purpose: ManifestReader.Purpose
 
     /// Larger than an object, so a file with objects shows that within this many bytes.
@@ -22,6 +22,8 @@ package struct ObjectFiles {
         ([0xfd, 0x37, 0x7a, 0x58, 0x5a], "is compressed with xz: unpack it first"),
         ([0x28, 0xb5, 0x2f, 0xfd], "is compressed with zstd: unpack it first"),
         (Array("BZh".utf8), "is compressed with bzip2: unpack it first"),
+        (Array("\0GITCRYPT".utf8), "is locked by git-crypt: run `git-crypt unlock` first"),
+        (Array("$ANSIBLE_VAULT".utf8), "is encrypted with Ansible Vault: decrypt it first"),
         (Array("MARTBAK".utf8), "is a snapshot: name its file in --from, or list it with `martlet store dump`"),
     ]
 
@@ -93,12 +95,15 @@ package struct ObjectFiles {
             if purpose != .dump, !isHidden, sources.contains(where: member.name.hasSuffix) {
                 throw InputError("\(member.name) cannot be rendered in an archive: unpack it first")
             }
-            if let reason = isHidden ? .hidden : reasonToSkip(fileNamed: path) {
+            let reason: SkippedFiles.Reason? =
+                expectsManifests
+                ? Self.reasonToSkip(manifestMember: path) : isHidden ? .hidden : reasonToSkip(fileNamed: path)
+            if let reason {
                 skipped.add(reason)
                 continue
             }
             let content = try member.decompressed()
-            try unpack(content, InputFile(content.name, isNamed: false), body)
+            try unpack(content, InputFile(content.name, isNamed: expectsManifests), body)
             readCount += content.fetchedCount
             guard readCount <= bytesMax else {
                 throw InputError("\(source.name) has more than \(bytesMax >> 20) MiB to read: unpack it first")
