@@ -26,6 +26,7 @@ import yaml
 
 import jobs
 import varied
+from etcd import Etcd
 from kubernetes_plane import write_kubeconfig
 from server import TOKEN, Server
 from workloads import JOBS, ready_nodes
@@ -48,6 +49,7 @@ def main() -> None:
     parser.add_argument("--count", type=int)
     parser.add_argument("--kubernetes", type=Path)
     parser.add_argument("--etcd")
+    parser.add_argument("--on-etcd", action="store_true")
     parser.add_argument("--json", action="store_true")
     asked = parser.parse_args()
     parts = {"pairs": (pairs, 1_000), "follow": (follow, 10_000), "quota": (quota, 300)}
@@ -89,7 +91,9 @@ def submit(work: Path, objects: list[dict[str, Any]]) -> float:
 def pairs(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]:
     rng = random.Random(1)
     rates = []
-    with Server(str(asked.martlet), work, True):
+    with contextlib.ExitStack() as stack:
+        etcd = stack.enter_context(Etcd(asked.etcd, None, str(work / "etcd"))) if asked.on_etcd else None
+        stack.enter_context(Server(str(asked.martlet), work, True, ["--etcd-servers", etcd.url] if etcd else []))
         for first in range(0, PAIR_ROUNDS * count, count):
             objects = []
             for job in (jobs.job(number, rng) for number in range(first, first + count)):
