@@ -152,10 +152,23 @@ struct RepeatedCreateTests {
             try await world.must(.delete("\(Self.maps)/x\(number)"))
             try await compact(world, keeping: 4)
         }
-        #expect(try recordCount(world) == 4)
+        #expect(try world.store.count(.prefix(kind.prefix), at: world.store.revision) == 4)
+        let new: ObjectRequest = request(#""name":"y""#, id(0, kind, run: "new"), by: "busy")
         var codes: [Int] = []
-        for number in [0, 1, 9] { codes.append(await world.server.respond(to: requests[number]).result.httpStatus) }
-        #expect(codes == [504, 201, 504])
+        for one in [requests[0], requests[1], requests[9], new] {
+            codes.append(await world.server.respond(to: one).result.httpStatus)
+        }
+        #expect(codes == [504, kind == .run ? 504 : 201, 504, 201])
+    }
+
+    @Test("finds each forgotten run in a list of limited size")
+    func forgottenRuns() {
+        let runs: [ForgottenRun] = (0..<2_100).map { ForgottenRun(record: Array("run-\($0)".utf8)) }
+        var list: [UInt8] = []
+        for run in runs.prefix(100) { run.add(to: &list) }
+        #expect(runs.count { $0.isIn(list) } == 100)
+        for run in runs { run.add(to: &list) }
+        #expect(list.count == 8_192 && runs.allSatisfy { $0.isIn(list) })
     }
 
     @Test("has a record of limited size that forgets no index, and keeps wide and new gaps")

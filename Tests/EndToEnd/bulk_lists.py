@@ -1,7 +1,8 @@
 """Lists of operations whose admission depends on the earlier ones, and a cluster that can disturb their clients.
 
-A policy rejects the Jobs of the colour in the ConfigMap `rules`. A webhook copies a Secret's value into each Job, and
-rejects the Job if the Secret is missing. Short Jobs complete without a pod, and have a TTL of zero.
+A policy rejects the Jobs, and the patches of Secrets, of the colour in the ConfigMap `rules`. A webhook copies a
+Secret's value into each Job, and rejects the Job if the Secret is missing. Short Jobs complete without a pod, and have
+a TTL of zero.
 """
 
 import base64
@@ -29,6 +30,7 @@ ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 COLOURS = ["red", "green", "blue"]
 KINDS = {"jobs": ("batch/v1", "Job"), "secrets": ("v1", "Secret"), "configmaps": ("v1", "ConfigMap")}
 JOB_RULE = {"apiGroups": ["batch"], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["jobs"]}
+SECRET_RULE = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["secrets"]}
 
 
 def path(namespace, resource):
@@ -59,10 +61,10 @@ def generate(chance, count):
         operations.append(chance.choices([
             job(number, chance.choice(COLOURS), secret, chance.random() < 0.6, chance.random() < 0.5),
             operation("create", "secrets", secret, **value),
-            operation("patch", "secrets", secret, **value),
+            operation("patch", "secrets", secret, metadata={"labels": {"colour": chance.choice(COLOURS)}}, **value),
             operation("delete", "secrets", secret),
             operation("patch", "configmaps", "rules", data={"banned": chance.choice(COLOURS)}),
-        ], [12, 8, 1, 1, 2])[0])
+        ], [12, 8, 3, 1, 2])[0])
     return operations
 
 
@@ -164,7 +166,7 @@ class Cluster(contextlib.ExitStack):
                 "timeoutSeconds": 30, "rules": [JOB_RULE], "clientConfig": client}]},
             "validatingadmissionpolicies": {"spec": {
                 "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"},
-                "matchConstraints": {"resourceRules": [JOB_RULE]},
+                "matchConstraints": {"resourceRules": [JOB_RULE, SECRET_RULE]},
                 "validations": [{"expression": "object.metadata.labels.colour != params.data.banned"}]}},
             "validatingadmissionpolicybindings": {"spec": {
                 "policyName": "lists", "validationActions": ["Deny"],

@@ -1,4 +1,4 @@
-"""A create takes effect at most once, and owner references within an atomic batch."""
+"""Creates and the operations of a delivery take effect at most once, and owner references within an atomic batch."""
 import json
 import subprocess
 
@@ -6,10 +6,13 @@ import pytest
 
 import bulk_service
 from bulk_service import bulk as bulk
+from bulk_service import grpc
 from etcd import serve
 from plane import API_ONLY, BIN, ControlPlane
 from waiting import eventually
 
+MAPS = "/api/v1/namespaces/default/configmaps"
+SECRETS = "/api/v1/namespaces/default/secrets"
 POD = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "task"}]}
 
 
@@ -70,6 +73,59 @@ def test_an_atomic_batch_whose_objects_are_long_gone_is_unknown_as_a_whole(bulk,
     subprocess.run([BIN / "martlet", "store", "compact", "--kubeconfig", plane.kubeconfig], check=True)
     outcomes = write(bulk, plane, creates(3), run_id="run", atomic=True)
     assert [one.effect for one in outcomes] == [bulk.EFFECT_UNKNOWN] * 3
+
+
+def add(plane, collection, body):
+    code, text = plane.curl(collection, "--json", json.dumps(body))
+    assert code == 201, text
+
+
+def add_copying_policy(plane):
+    """Each Secret gets the colour of the ConfigMap `rules` as a label."""
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["secrets"]}
+    labelling = "Object{metadata: Object.metadata{labels: {'colour': params.data.colour}}}"
+    admission = "/apis/admissionregistration.k8s.io/v1"
+    add(plane, MAPS, {"metadata": {"name": "rules"}, "data": {"colour": "red"}})
+    add(plane, f"{admission}/mutatingadmissionpolicies", {"metadata": {"name": "copy"}, "spec": {
+        "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}, "matchConstraints": {"resourceRules": [rule]},
+        "reinvocationPolicy": "Never",
+        "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": labelling}}]}})
+    add(plane, f"{admission}/mutatingadmissionpolicybindings", {"metadata": {"name": "copy"}, "spec": {
+        "policyName": "copy", "paramRef": {"name": "rules", "parameterNotFoundAction": "Deny"}}})
+
+
+@pytest.mark.parametrize("backend", ["log", "etcd"])
+def test_a_repeated_batch_does_not_see_its_later_operations(bulk, tmp_path, etcd, backend):
+    plane = serve(tmp_path / "a", etcd(), *API_ONLY) if backend == "etcd" else ControlPlane(tmp_path, *API_ONLY).start()
+    add_copying_policy(plane)
+    for name in ["patched", "updated", "unchanged"]:
+        add(plane, SECRETS, {"metadata": {"name": name}})
+
+    def patch(resource, name, body):
+        return {"target": {"api_version": "v1", "resource": resource, "name": name},
+                "patch": {"patch": json.dumps(body).encode()}}
+
+    operations = [
+        {"apply": {"object": manifest("Secret", "applied")}},
+        patch("secrets", "patched", {"stringData": {"a": "b"}}),
+        {"update": {"object": manifest("Secret", "updated", annotations={"a": "b"})}},
+        patch("secrets", "unchanged", {}),
+        {"apply": {"object": manifest("ConfigMap", "early", namespace="late")}},
+        {"create": {"object": manifest("Namespace", "late")}},
+        patch("configmaps", "rules", {"data": {"colour": "blue"}})]
+    first = write(bulk, plane, operations, run_id="run", delivery_id="first")
+    assert codes(first) == [201, 200, 200, 200, 404, 201, 200]
+    plane.kill()
+    plane.start()
+    again = write(bulk, plane, operations, run_id="run", delivery_id="first")
+    assert codes(again) == [200, 200, 200, 200, 409, 200, 200]
+    assert [(one.uid, one.resource_version) for one in again] == [(one.uid, one.resource_version) for one in first]
+    assert [one["metadata"]["labels"] for one in plane.get(SECRETS)["items"]] == [{"colour": "red"}] * 4
+    assert codes(write(bulk, plane, operations, run_id="run", delivery_id="second"))[4] == 201
+
+    unnumbered = bulk_service.batch(bulk, [bulk.Operation(**one) for one in operations], delivery_id="third")
+    with bulk_service.connect(plane) as channel, pytest.raises(grpc.RpcError, match="an id of its own"):
+        bulk.Stub(channel).WriteOnce(unnumbered)
 
 
 def test_an_owner_reference_names_an_earlier_object_of_an_atomic_batch(bulk, tmp_path):

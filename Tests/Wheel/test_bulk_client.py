@@ -309,13 +309,43 @@ def test_repeats_in_an_upgrade(client, monkeypatch, members, code):
     assert (outcome.code, left) == (code, []) and "old" not in executions[1:]
 
 
-def test_a_server_without_the_service_is_reported_in_one_sentence(client, monkeypatch):
+def test_a_resumable_run_is_not_sent_to_a_member_that_does_not_record_it(client, monkeypatch):
+    invoke = Sender._invoke
+
+    def as_old_member(self, method, request):
+        if method is self._connection.stub.WriteOnce:
+            raise UnknownMethod
+        return invoke(self, method, request)
+
+    monkeypatch.setattr(Sender, "_invoke", as_old_member)
+    with pytest.raises(BulkError, match="upgrade all its members"):
+        client.create([config_map()], run_id="run")
+    assert not client.read(maps(client)).objects
+
+
+def test_a_repeated_apply_does_not_create_a_deleted_object_again(client, monkeypatch):
+    results = []
+
+    def handle(batch, send):
+        results.append(result := send())
+        if len(results) == 1:
+            client.write([Delete(Target("v1", "configmaps", "a"))])
+            raise LostConnection
+        return result
+
+    intercept(monkeypatch, handle)
+    outcome, = client.apply([config_map("a")])
+    assert (outcome.code, outcome.uid) == (200, results[0].outcomes[0].uid) and not client.read(maps(client)).objects
+
+
+@pytest.mark.parametrize("run_id", [None, "run"])
+def test_a_server_without_the_service_is_reported_in_one_sentence(client, monkeypatch, run_id):
     def refuse(*_):
         raise UnknownMethod
 
     monkeypatch.setattr(Sender, "_invoke", refuse)
     with pytest.raises(BulkError, match=r"^[\d.:]+ does not have Martlet's bulk service: use a Martlet server, or a"):
-        client.create([config_map()])
+        client.create([config_map()], run_id=run_id)
 
 
 @pytest.mark.parametrize("is_lost", [True, False], ids=["connection", "leader of an earlier server"])

@@ -77,7 +77,10 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 	all := attemptsOf(batch, options)
 	pending := slices.Clone(all)
 	attempts := retries{client: c}
-	isMixed := slices.ContainsFunc(batch, func(e *entry) bool { return e.GroupKind != batch[0].GroupKind })
+	// A repeated operation must not see later ones, and a repeated apply must not create a deleted object again.
+	needsDelivery := slices.ContainsFunc(batch, func(e *entry) bool {
+		return e.message.GetApply() != nil || e.GroupKind != batch[0].GroupKind
+	})
 	hasDefinition := !options.DryRun && slices.ContainsFunc(batch, func(e *entry) bool { return e.Kind == definitionKind })
 	if hasDefinition && !options.Atomic {
 		// A server up to 0.5.0 does not wait for it before the other operations.
@@ -85,7 +88,7 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 	}
 	deliveryID := ""
 	for {
-		if isMixed && deliveryID == "" {
+		if needsDelivery && deliveryID == "" {
 			deliveryID = string(uuid.NewUUID())
 		}
 		result, err := c.send(ctx, pending, deliveryID, options)
@@ -228,9 +231,17 @@ func (c *Client) send(
 		return result, err
 	}
 	// A server up to 0.5.0 does not record its creates, so nobody could recognize their repetitions.
-	isUnsafeAsWhole := options.Atomic && slices.ContainsFunc(operations, (*attempted).isCreate)
+	hasCreate := slices.ContainsFunc(operations, (*attempted).isCreate)
+	if hasCreate && !options.isRunTemporary && !options.DryRun {
+		// This fails at a server without the service.
+		if _, err := c.invoke(ctx, "Write", &bulkv1.Batch{}); err != nil {
+			return nil, err
+		}
+		return nil, &CallError{Unimplemented, errors.New("the server cannot resume a run without creating objects " +
+			"twice: upgrade all its members beyond 0.5.0, or omit RunID")}
+	}
 	for _, operation := range operations {
-		if isUnsafeAsWhole || operation.isCreate() {
+		if hasCreate && options.Atomic || operation.isCreate() {
 			operation.isRepeatable = false
 		}
 	}

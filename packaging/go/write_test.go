@@ -264,6 +264,15 @@ func TestACreateIsRepeatedOnlyBetweenMembersThatRecordIt(t *testing.T) {
 	}
 }
 
+func TestAResumableRunIsNotSentToAMemberThatDoesNotRecordIt(t *testing.T) {
+	f := setUp()
+	f.options.RunID = "run"
+	f.intercept = func(*bulkv1.Batch, sender) (*http.Response, error) { return unknownMethod() }
+	_, err := f.write(create("a"))
+	expectError(t, err, "upgrade all its members")
+	expect(t, len(must(f.Read(ctx, f.maps)).Objects), 0)
+}
+
 func TestWritingContinuesThroughRestarts(t *testing.T) {
 	f := setUp()
 	signals := map[int]syscall.Signal{15: syscall.SIGKILL, 95: syscall.SIGTERM}

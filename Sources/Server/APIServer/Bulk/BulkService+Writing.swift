@@ -79,6 +79,9 @@ extension BulkService {
             throw GRPCStatus(
                 .invalidArgument, "a default or an option of the batch exceeds \(sharedTextBytesMax) bytes")
         }
+        guard batch.deliveryID.isEmpty || Set(batch.operations.map(\.id)).count == batch.operations.count else {
+            throw GRPCStatus(.invalidArgument, "the batch has a delivery_id, so give each operation an id of its own")
+        }
         return batch
     }
 }

@@ -130,8 +130,9 @@ extension Registry {
         let revision = current?.stored.revision ?? .none
         var object = EncodedObject(new, revision: revision, lacksDefaults: lacksDefaults)
         if let current, new.canBeRemoved, writes(operation) {
-            object.revision = try await storage.delete(
-                key, expecting: revision, with: companions(ofDeleted: current.tree, operation))
+            var removal: ObjectStorage.Companions = try companions(ofDeleted: current.tree, operation)
+            removal.mark = mark
+            object.revision = try await storage.delete(key, expecting: revision, with: removal)
             operation.receipt?.add(object.revision)
             if operation.channel == .rest {
                 object.revision = revision

@@ -77,11 +77,12 @@ class Sender:
         if has_definition and not self._settings.atomic:
             # A server up to 0.5.0 does not wait for it before the other operations.
             self._definitions.written_at = time.monotonic()
-        is_mixed = not all(entry.has_kind_of(batch[0]) for entry in batch)
+        # A repeated operation must not see later ones, and a repeated apply must not create a deleted object again.
+        needs_delivery = any(entry.action == "apply" or not entry.has_kind_of(batch[0]) for entry in batch)
         delivery_id = ""
         while True:
             sent_at = time.monotonic()
-            if is_mixed and not delivery_id:
+            if needs_delivery and not delivery_id:
                 delivery_id = uuid.uuid4().hex
             try:
                 result = self._call(pending, delivery_id)
@@ -130,6 +131,11 @@ class Sender:
                 raise
         # A server up to 0.5.0 does not record its creates, so nobody could recognize their repetitions.
         creates = [one for one in operations if one.message.HasField("create")]
+        if creates and not self._settings.run_is_temporary and not self._settings.dry_run:
+            # This fails at a server without the service.
+            self._invoke(self._connection.stub.Write, pb.Batch())
+            raise BulkError("the server cannot resume a run without creating objects twice: upgrade all its members "
+                            "beyond 0.5.0, or omit `run_id`", grpc.StatusCode.UNIMPLEMENTED.name)
         for one in operations if creates and self._settings.atomic else creates:
             one.is_repeatable = False
         return self._invoke(self._connection.stub.Write, request)

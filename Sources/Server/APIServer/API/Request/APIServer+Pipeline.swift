@@ -116,7 +116,7 @@ extension APIServer {
             outcome = try await registry.execute(action, operation)
             if case .watch(let session) = outcome { session.charge(to: account) }
         case .registry(let action) where operation.write.requestID?.rejection != nil:
-            outcome = try await registry.executeRecordingRejection(action, operation)
+            outcome = try await registry.executeOncePerDelivery(action, operation)
         case .registry(let action): outcome = try await registry.execute(action, operation)
         case .resourceMetrics: outcome = try await registry.resourceMetrics(operation)
         case .review: outcome = try await evaluateReview(operation)

@@ -84,6 +84,12 @@ struct OperationPlanner: Sendable {
     /// - Parameter index: The operation's position in the batch.
     /// - Throws: 400 or 404 for an operation whose object is not known.
     func plan(_ operation: BulkOperation, at index: Int) throws(APIError) -> PlannedOperation {
+        var planned: PlannedOperation = try planAction(of: operation, at: index)
+        if planned.request.target.verb != "create" { planned.request.requestID = requestIDs.id(ofChange: operation) }
+        return planned
+    }
+
+    private func planAction(of operation: BulkOperation, at index: Int) throws(APIError) -> PlannedOperation {
         switch operation.action {
         case .create(let object, let requestID):
             var planned = try plan("create", operation.target, object)

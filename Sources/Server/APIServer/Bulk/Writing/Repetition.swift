@@ -59,7 +59,7 @@ struct Repetition: Sendable {
     ///   - mayWait: Whether there is time for another attempt. Is only called after an interruption.
     mutating func verdict(after error: APIError?, mayWait: () -> Bool) -> Verdict {
         guard let error else { return .asResponded }
-        if error == .usedRequestID { return .unknown(error) }
+        if error.isAboutUsedID { return .unknown(error) }
         // Only another attempt can tell what an earlier one has done.
         guard error.isStoreInterruption || mayHaveTakenEffect && error.trigger == .flowControl else {
             return verdict(afterRejection: error)

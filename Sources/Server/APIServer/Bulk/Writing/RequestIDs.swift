@@ -1,14 +1,14 @@
 import Registry
 
-/// Gives each create of a batch the ID by which its repetitions are recognized.
+/// Gives the operations of a batch the IDs by which their repetitions are recognized.
 struct RequestIDs: Sendable {
     /// The ID of the batch's run and a slash. Without a run, the service invents one for its own repetitions.
     private let prefix: String
     private let hasRun: Bool
     private let run: RequestSeries
     private let others: RequestSeries = RequestSeries(.ids)
-    /// Nil unless rejections are recorded.
-    private var rejections: RequestSeries?
+    /// Nil unless the outcomes are recorded for a repetition of the batch.
+    private var delivery: RequestSeries?
     /// The creates of a run in an atomic batch have one mark, which saves room in the transaction. It has the index of the
     /// first one. The last one writes it, so that all objects exist at its revision.
     private var shared: (index: UInt64, lastPosition: Int)?
@@ -19,7 +19,7 @@ struct RequestIDs: Sendable {
         prefix = runID + "/"
         run = RequestSeries(hasRun && !batch.isRunTemporary ? .run : .temporaryRun, runID: runID)
         if !batch.deliveryID.isEmpty, !batch.isAtomic, !batch.isDryRun {
-            rejections = RequestSeries(.temporaryRun, runID: "\0" + batch.deliveryID)
+            delivery = RequestSeries(.temporaryRun, runID: "\0" + batch.deliveryID)
         }
         guard batch.isAtomic else { return }
         for (position, operation) in batch.operations.enumerated() {
@@ -38,7 +38,15 @@ struct RequestIDs: Sendable {
             let sharesMark: Bool = shared != nil && shared?.lastPosition != position
             id = RequestID(text, in: run, index: shared?.index ?? index, sharesMark: sharesMark)
         }
-        id.rejection = rejections.map { ($0, operation.id) }
+        id.rejection = delivery.map { ($0, operation.id) }
+        return id
+    }
+
+    /// Returns nil unless the batch has a delivery ID.
+    func id(ofChange operation: BulkOperation) -> RequestID? {
+        guard let delivery else { return nil }
+        var id: RequestID = RequestID("", in: delivery, index: operation.id)
+        id.rejection = (delivery, operation.id)
         return id
     }
 

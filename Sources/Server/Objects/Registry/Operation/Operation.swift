@@ -146,7 +146,7 @@ public struct WriteParameters: Sendable {
     public var fieldManager = ""
     /// The field manager and the validation that the client names, as webhooks receive them; empty for defaults.
     var (namedFieldManager, namedFieldValidation) = ("", "")
-    /// Nil unless the client may repeat the create.
+    /// Nil unless the client may repeat the write.
     package var requestID: RequestID?
     /// Whether server-side apply takes fields from other managers.
     public var isForced = false

@@ -17,6 +17,14 @@ extension APIError {
         code: 504, reason: .timeout,
         message: "the operation may have taken effect: its run ID and index, or its request ID, were used before, and "
             + "the object is not there; use a new ID to create it again")
+
+    fileprivate static let tooManyRuns = APIError(
+        code: 504, reason: .timeout,
+        message: "the operation may have taken effect: its user has had so many runs that the server cannot tell a new "
+            + "run ID from an old one; run it as another user, or without a run ID")
+
+    /// Whether an earlier request with the same ID may have taken effect.
+    package var isAboutUsedID: Bool { self == .usedRequestID || self == .tooManyRuns }
 }
 
 extension Registry {
@@ -35,7 +43,7 @@ extension Registry {
         } catch { return try earlierOutcome(of: identity, inPlaceOf: error, operation) }
     }
 
-    /// Returns the mark to write with a new object; nil if it needs none.
+    /// Returns the mark to write with an object; nil if it needs none.
     ///
     /// - Throws: ``APIError/usedRequestID``.
     func newMark(uid: @autoclosure () -> String, name: String, _ operation: Operation) throws(APIError) -> RequestMark?
@@ -49,6 +57,12 @@ extension Registry {
             let found: ObjectStorage.Entry? = try entry(at: recordKey)
             if let found, RunRecord(found.value).contains(id.index) { throw .usedRequestID }
             record = (recordKey, found?.revision ?? Revision.none)
+        }
+        // A run is listed before its record is removed.
+        if let run = id.series.keys(of: operation.caller.name).forgotten, let list = try entry(at: run.listKey)?.value,
+            run.isIn(list)
+        {
+            throw ForgottenRun.isFull(list) ? APIError.tooManyRuns : APIError.usedRequestID
         }
         try checkWasNotRejected(id, operation)
         return id.sharesMark ? nil : RequestMark(key: key, value: Array(name.utf8), record: record)
@@ -90,16 +104,21 @@ extension Registry {
         throws(APIError) -> EncodedObject?
     {
         for name in names where !name.isEmpty {
-            let entry: StoredEntry?
-            do throws(StoreError) { entry = try hub.store.get(key(operation, name: name), at: revision) } catch {
-                guard case .compacted = error else { throw APIError(store: error) }
-                return nil
-            }
-            guard let entry else { continue }
-            let found = EncodedObject(type: operation.type, bytes: entry.value, revision: entry.modRevision)
-            if try found.hasUID(like: uid) { return try found.withoutContent() }
+            guard let found = try object(operation, name: name, at: revision) else { continue }
+            if try found.hasUID(like: uid) { return try found.withoutContent(as: found.type) }
         }
         return nil
+    }
+
+    /// Returns an object of the store's history; nil if there was none, or if the revision is compacted.
+    func object(_ operation: Operation, name: String, at revision: Revision) throws(APIError) -> EncodedObject? {
+        do throws(StoreError) {
+            guard let entry = try hub.store.get(key(operation, name: name), at: revision) else { return nil }
+            return EncodedObject(type: operation.type, bytes: entry.value, revision: entry.modRevision)
+        } catch {
+            guard case .compacted = error else { throw APIError(store: error) }
+            return nil
+        }
     }
 
     /// Returns the object with one of these names whose uid has the same derived part.
@@ -121,7 +140,7 @@ extension Registry {
         var reading: Operation = operation.part(.get)
         reading.name = name
         do throws(APIError) { try authorizer.permit(Attributes(of: reading), under: policy.current) } catch {
-            return try found.withoutContent()
+            return try found.withoutContent(as: found.type)
         }
         return found
     }
@@ -134,9 +153,9 @@ extension EncodedObject {
         } catch { throw .damaged(type, error) }
     }
 
-    fileprivate func withoutContent() throws(APIError) -> EncodedObject {
+    func withoutContent(as served: MessageType) throws(APIError) -> EncodedObject {
         let metadata = try tree().metadata
-        var bare = Message(type)
+        var bare = Message(served)
         bare.metadata = MetaV1.ObjectMeta {
             ($0.name, $0.namespace, $0.uid) = (metadata.name, metadata.namespace, metadata.uid)
         }

@@ -3,7 +3,7 @@ import PKI
 import StoreCore
 import Synchronization
 
-/// Identifies a create that may be repeated.
+/// Identifies a write that may be repeated.
 package struct RequestID: Sendable {
     package let text: String
     let series: RequestSeries
@@ -41,6 +41,8 @@ package final class RequestSeries: Sendable {
         let markPrefix: [UInt8]
         /// The key of the ``RunRecord``; nil outside of runs.
         let record: [UInt8]?
+        /// Nil unless the run can be resumed.
+        var forgotten: ForgottenRun?
 
         func mark(of index: UInt64) -> [UInt8] {
             var key: [UInt8] = []
@@ -84,11 +86,13 @@ package final class RequestSeries: Sendable {
         let folder: [UInt8] = kind.prefix + digits(user, count: Self.userDigitCount) + [UInt8(ascii: "/")]
         guard kind != .ids else { return Keys(user: user, markPrefix: folder, record: nil) }
         let record: [UInt8] = folder + digits("\(user)\0\(runID)", count: 20)
-        return Keys(user: user, markPrefix: Self.runMarks + Array(record.dropFirst(Self.root.count)), record: record)
+        return Keys(
+            user: user, markPrefix: Self.runMarks + Array(record.dropFirst(Self.root.count)), record: record,
+            forgotten: kind == .run ? ForgottenRun(record: record) : nil)
     }
 }
 
-/// The key that a create with an ID writes in the transaction of its object. It outlives the object.
+/// The key that a write with an ID stores in the transaction of its object. It outlives the object.
 struct RequestMark: Sendable {
     static let indexDigitCount: Int = 16
 
