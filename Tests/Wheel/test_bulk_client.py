@@ -172,6 +172,16 @@ def test_the_times_of_a_file_stay_as_they_are_written(client):
         client.apply(yaml.safe_load_all(text))
 
 
+def test_a_binary_value_of_yaml_is_its_text(client):
+    text = yaml.safe_dump(config_map("a", word="grün".encode()))
+    client.create(load_yaml(text))
+    assert client.read(maps(client)).objects[0]["data"] == {"word": "grün"}
+    with pytest.raises(RejectedError, match="pass text, or read YAML with `martlet.bulk.load_yaml`"):
+        client.apply(yaml.safe_load_all(text))
+    with pytest.raises(yaml.YAMLError, match=r"not UTF-8 text: remove the tag.*\n.*line 2"):
+        list(load_yaml("data:\n  key: !!binary /w=="))
+
+
 def test_the_result_of_to_dict_is_rejected_with_its_cause(client):
     model = models.V1ConfigMap(api_version="v1", kind="ConfigMap", metadata=models.V1ObjectMeta(name="a"))
     with pytest.raises(RejectedError, match=r"pass the model itself, not the result of its `to_dict\(\)`"):
@@ -339,7 +349,7 @@ def test_a_repeated_apply_does_not_create_a_deleted_object_again(client, monkeyp
 
 
 @pytest.mark.parametrize("run_id", [None, "run"])
-def test_a_server_without_the_service_is_reported_in_one_sentence(client, monkeypatch, run_id):
+def test_a_missing_service_is_one_sentence(client, monkeypatch, run_id):
     def refuse(*_):
         raise UnknownMethod
 

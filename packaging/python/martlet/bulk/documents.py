@@ -13,11 +13,24 @@ class _Loader(yaml.SafeLoader):
     pass
 
 
+def _binary_as_text(loader: _Loader, node: yaml.ScalarNode) -> str:
+    """As in kubectl, the value is the decoded text. kubectl would replace the bytes that are not UTF-8."""
+    try:
+        return loader.construct_yaml_binary(node).decode()
+    except UnicodeDecodeError:
+        problem = "this `!!binary` value is not UTF-8 text: remove the tag to send it in base64"
+        raise yaml.constructor.ConstructorError(problem=problem, problem_mark=node.start_mark) from None
+
+
 _Loader.add_constructor("tag:yaml.org,2002:timestamp", lambda _, node: node.value)
+_Loader.add_constructor("tag:yaml.org,2002:binary", _binary_as_text)
 
 
 def load_yaml(source: str | bytes | IO[str] | IO[bytes]) -> Iterator[Any]:
-    """Yields the documents of a text or a file. Unlike `yaml.safe_load_all`, it keeps times as they are written."""
+    """Yields the documents of a text or a file.
+
+    Unlike `yaml.safe_load_all`, it keeps times as they are written, and returns `!!binary` values as text.
+    """
     return yaml.load_all(source, _Loader)
 
 

@@ -147,6 +147,8 @@ def _plain(value: object) -> object:
         return dict(value)
     if isinstance(value, datetime.datetime) and value.tzinfo is None:
         raise TypeError(f"the time {value} has no time zone: add one, or read YAML with `martlet.bulk.load_yaml`")
+    if isinstance(value, bytes):
+        raise TypeError("bytes cannot be sent: pass text, or read YAML with `martlet.bulk.load_yaml`")
     if isinstance(value, datetime.date):
         return value.isoformat().replace("+00:00", "Z")
     raise TypeError(f"a value of type {type(value).__name__} cannot be part of a Kubernetes object")
