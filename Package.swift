@@ -422,7 +422,7 @@ targets += group(
             "WireProgram",
             uses: """
                 APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects CommandSupport Controllers Encodings GRPC
-                KubeClient Kubernetes Manifests OfflineValidation Posix Registry Repositories Timeouts Transport Wire
+                KubeClient Kubernetes Manifests OfflineValidation PKI Posix Registry Repositories Timeouts Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
     ])

@@ -54,7 +54,7 @@ def test_an_unreadable_manifest_is_named_and_nothing_is_sent(plane, tmp_path, na
     sources = [save(tmp_path / "directory", files)] + ([] if is_link else [save(tmp_path / "archive", tar(files))])
     for command in WRITERS:
         for source in sources:
-            done = wire(plane, command, "-f", source, status=66 if is_link else 65)
+            done = wire(plane, command, "-f", source, status=1 if command == "apply" else 66 if is_link else 65)
             assert f"{source}/{name}" in done.stderr.decode() and done.stdout == b""
     assert plane.curl("/api/v1/namespaces/default/configmaps/unsent")[0] == 404
 
@@ -102,7 +102,7 @@ def test_encoded_files_are_read_unless_they_repeat_an_object(plane, tmp_path):
     assert read(save(tmp_path / "archive", tar({**files, "._a.yaml": b"\0\5\x16\7"}))) == read(tmp_path / "out")
     source = save(tmp_path / "out/a.json", text("pb", version="2"))
     for command in WRITERS:
-        said = wire(plane, command, "-f", tmp_path / "out", status=65).stderr.decode()
+        said = wire(plane, command, "-f", tmp_path / "out", status=1 if command == "apply" else 65).stderr.decode()
         assert f'{source} and {tmp_path}/out/a.pb both define ConfigMap "pb"' in said
     assert read(tmp_path / "out/a.pb", source) == ["pb", "pb"]
 

@@ -110,7 +110,7 @@ def test_commands_use_the_cluster_of_kubectl_and_none_in_the_working_directory(p
     save("map", manifest("ConfigMap", line.split()[1]))
     configure(plane.url, {"token": "admin-token"}, LOCAL)
     status, text = run(line)
-    assert status == 64 and ".kube/config: name a file with --kubeconfig" in text
+    assert status == (1 if " apply " in line else 64) and ".kube/config: name a file with --kubeconfig" in text
     configure(plane.url, PLUGIN, LOCAL)
     configure(plane.url, {"token": "admin-token"})
     output(line)
@@ -190,7 +190,8 @@ def test_control_characters_of_files_are_escaped(plane):
     node = manifest("Node", CONTROLS, **{CONTROLS: 1})
     save("node", node)
     save("kind", manifest(CONTROLS, "a"))
-    for command in ("submit --dry-run", "encode --validate warn -o encoded", "validate", "validate --json", "decode --json"):
+    for command in ("submit --dry-run", "encode --validate warn -o encoded", "validate", "validate --json",
+                    "decode --json"):
         for file in ("node", "kind"):
             assert_escaped(run(f"martlet-wire {command} -f {file}")[1])
     # The twin names the node when it fails to create its Lease, which a shorter command may not wait for.

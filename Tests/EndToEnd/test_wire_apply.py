@@ -7,107 +7,11 @@ import subprocess
 import pytest
 import yaml
 
+from applying import Namespace, definition, either_server, encoded, joined, own_namespace, settings  # noqa: F401
 from changes import deployment
-from kubectl import Kubectl
-from plane import BIN, ControlPlane
-from repositories import RENDERERS, manifest, needs_renderers, serving, write
+from plane import BIN
+from repositories import manifest, needs_renderers, serving, write
 from seeds import seeds
-from upstream import SERVER, MixedCluster, needs_kubernetes
-
-KINDS = "deployments,services,configmaps,boats"
-
-
-def definition(kind="Boat", scope="Namespaced"):
-    crew = {
-        "type": "array",
-        "x-kubernetes-list-type": "map",
-        "x-kubernetes-list-map-keys": ["name"],
-        "items": {"type": "object", "required": ["name"], "properties": {"name": {"type": "string"}}},
-    }
-    spec = {"type": "object", "properties": {"sails": {"type": "integer", "default": 1}, "crew": crew}}
-    schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}
-    fields = {
-        "group": "example.com",
-        "scope": scope,
-        "names": {"plural": f"{kind.lower()}s", "kind": kind},
-        "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
-    }
-    name = f"{kind.lower()}s.example.com"
-    return manifest("CustomResourceDefinition", name, f"spec: {json.dumps(fields)}", "apiextensions.k8s.io/v1")
-
-
-def settings(name="settings", **data):
-    return manifest("ConfigMap", name, f"data: {json.dumps(data)}")
-
-
-def joined(*documents):
-    return "\n---\n".join(documents)
-
-
-def encoded(text):
-    return subprocess.run([BIN / "martlet-wire", "encode"], input=text.encode(), capture_output=True, check=True).stdout
-
-
-class Namespace:
-    def __init__(self, kubeconfig, name):
-        self.kubeconfig, self.name = kubeconfig, name
-        self.kubectl = Kubectl(kubeconfig, "-n", name)
-        self.kubectl("create", "namespace", name)
-
-    def run(self, *words, source="", command="apply", cwd=None):
-        return subprocess.run(
-            [BIN / "martlet-wire", command, "--kubeconfig", self.kubeconfig, "-n", self.name, *words],
-            input=source if isinstance(source, bytes) else source.encode(),
-            capture_output=True,
-            timeout=300,
-            cwd=cwd,
-            env={"PATH": RENDERERS},
-        )
-
-    def apply(self, source, *flags, status=0, command="apply"):
-        done = self.run(*flags, "-f", "-", source=source, command=command)
-        assert done.returncode == status, done.stderr.decode()
-        return done.stderr.decode()
-
-    def data(self):
-        maps = self.kubectl.json("get", "configmaps")["items"]
-        return {one["metadata"]["name"]: one.get("data") for one in maps if one["metadata"]["name"][:5] != "kube-"}
-
-    def state(self, kinds=KINDS):
-        """The objects and their owners, without what differs between two namespaces."""
-        text = self.kubectl("get", kinds, "--show-managed-fields", "-o", "json").replace(self.name, "NAMESPACE")
-        objects = json.loads(text)["items"]
-        for one in objects:
-            metadata = one["metadata"]
-            for key in ("uid", "resourceVersion", "creationTimestamp"):
-                del metadata[key]
-            owners = [{**entry, "time": ""} for entry in metadata.get("managedFields", [])]
-            metadata["managedFields"] = sorted(owners, key=lambda entry: json.dumps(entry, sort_keys=True))
-            for key in ("clusterIP", "clusterIPs"):
-                one.get("spec", {}).pop(key, None)
-        return objects
-
-
-@pytest.fixture(scope="module", params=["martlet", pytest.param("kubernetes", marks=needs_kubernetes)])
-def kubeconfig(request, tmp_path_factory):
-    """Neither server has controllers, whose writes would differ between the namespaces."""
-    folder = tmp_path_factory.mktemp("server")
-    if request.param == "martlet":
-        plane = ControlPlane(folder, "--disable", "controllers,scheduler").start()
-        path, close = plane.kubeconfig, plane.stop
-    else:
-        cluster = MixedCluster(folder)
-        cluster.use(SERVER, "kubernetes")
-        path, close = folder / "admin.conf", cluster.close
-    Kubectl(path)("create", "-f", "-", stdin=definition())
-    Kubectl(path)("wait", "--for=condition=Established", "crd/boats.example.com", "--timeout=120s")
-    yield path
-    close()
-
-
-@pytest.fixture
-def place(kubeconfig, request):
-    return Namespace(kubeconfig, request.node.originalname.replace("_", "-")[:63].rstrip("-"))
 
 
 def version_of_shop(chance, slip):
@@ -177,15 +81,14 @@ def test_a_rejected_removal_of_fields_is_a_warning_as_in_kubectl(place):
     assert place.data() == dict.fromkeys("pq", {"a": "1", "b": "1"})
 
 
-def test_it_takes_over_what_submit_has_applied(place):
-    place.apply(settings(a="1", b="1", c="1"), "--apply", command="submit")
-    assert "--force-conflicts" in place.apply(settings(a="2"), "--field-manager", "other", status=1)
-    assert "not checked: the apply will also remove" in place.apply(settings(a="2", b="1"), "--dry-run")
+def test_it_takes_over_only_what_client_side_apply_has_written(place):
+    place.kubectl("apply", "-f", "-", stdin=settings(a="1", b="1", c="1"))
     place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"d": "1"}}')
     assert 'conflict with "kubectl-patch"' in place.apply(settings(a="2", d="2"), status=1)
+    foreseen = json.loads(place.output(settings(a="2", b="1"), "--dry-run", "-o", "json"))["data"]
     assert place.data() == {"settings": {"a": "1", "b": "1", "c": "1", "d": "1"}}
     place.apply(settings(a="2", b="1"))
-    assert place.data() == {"settings": {"a": "2", "b": "1", "d": "1"}}
+    assert place.data() == {"settings": foreseen} == {"settings": {"a": "2", "b": "1", "d": "1"}}
     place.kubectl("apply", "--server-side", "-f", "-", stdin=settings(a="3"))
     assert place.data() == {"settings": {"a": "3", "d": "1"}}
 
@@ -205,8 +108,8 @@ def test_what_an_export_has_loaded_is_not_removed(kubeconfig, words):
 def test_an_object_in_two_files_gets_a_warning(place, tmp_path):
     (tmp_path / "a.yaml").write_text(settings(a="new"))
     (tmp_path / "b.pb").write_bytes(encoded(settings(a="old")))
-    done = place.run("-f", ".", cwd=tmp_path)
-    assert b'b.pb: object 1: ConfigMap: warning: replaces "settings" of ./a.yaml, line 1' in done.stderr
+    done = place.run("-f", "a.yaml", "b.pb", cwd=tmp_path)
+    assert b'b.pb: object 1: ConfigMap: warning: replaces "settings" of a.yaml, line 1' in done.stderr
 
 
 def test_a_slip_is_rejected_with_its_line_also_after_a_conversion(place):
@@ -221,7 +124,7 @@ def test_a_slip_is_rejected_with_its_line_also_after_a_conversion(place):
         done = subprocess.run([BIN / "martlet-wire", command, "-f", "-"], input=encoded(slip), capture_output=True)
         assert done.returncode == status
         assert b'unknown field "spec.template.spec.containers[0].imagePulPolicy"' in done.stdout + done.stderr
-    assert "1 of 1 objects created" in place.apply(encoded(slip), command="submit")
+    assert "imagePulPolicy" in place.apply(encoded(slip), command="submit", status=1)
 
 
 def test_a_conflict_names_its_manager_its_line_and_the_remedy(place):
@@ -232,7 +135,7 @@ def test_a_conflict_names_its_manager_its_line_and_the_remedy(place):
         '.spec.template.spec.containers[name="web"].image (remove the fields from the file, or use --force-conflicts)'
     )
     place.apply(deployment(), "--server-side=true", "--force-conflicts=false", status=1)
-    place.apply(deployment(), "--server-side=false", status=64)
+    assert "is not supported" in place.apply(deployment(), "--server-side=false", status=1)
     place.apply(deployment(), "--server-side", "--force-conflicts=true", f"-n{place.name}")
 
 
@@ -254,6 +157,8 @@ def test_only_namespaced_objects_can_contradict_the_namespace(place):
         joined(elsewhere("ConfigMap", "v1"), elsewhere("Boat", "example.com/v1"), settings()), status=1
     )
     assert message.count('its namespace "default" does not match') == 2 and "1 of 3 objects applied" in message
+    submitted = place.apply(joined(elsewhere("ConfigMap", "v1"), settings("own")), command="submit", status=1)
+    assert 'its namespace "default" does not match' in submitted and "1 of 2 objects created" in submitted
     harbor, role = elsewhere("Harbor", "example.com/v1"), elsewhere("ClusterRole", "rbac.authorization.k8s.io/v1")
     place.apply(joined(harbor, role, definition("Harbor", "Cluster")))
     place.apply(harbor)
@@ -282,36 +187,37 @@ def test_files_are_found_as_kubectl_finds_them(place, tmp_path):
         assert done.returncode == status, done.stderr
         return "".join(sorted(set(place.data()) - before)), done.stderr.decode()
 
-    assert added("-f", "top") == ("a", "skipped 1 subdirectory (see -R)\n1 of 1 objects applied\n")
+    assert added("-f", "top") == ("a", "skipped 1 subdirectory (see -R)\n")
     assert added("-R", "-f", "top")[0] == "b"
     assert added("--dry-run", "-f", "c.yaml", "--validate")[0] == ""
     assert added("--dry-run=none", "-f", "c.yaml,*.yml")[0] == "cd"
     with serving(tmp_path / "site") as (url, _):
-        assert "HTTP 404" in added("-f", f"{url}/missing.yaml", status=66)[1]
+        assert "HTTP 404" in added("-f", f"{url}/missing.yaml", status=1)[1]
         assert added("-f", f"{url}/moved/e.yaml")[0] == "e"
-    assert "use -k f" in added("-f", "f", status=65)[1]
+    assert "use -k f" in added("-f", "f", status=1)[1]
     for words in (
         ("-k", "f", "-f", "top"),
         ("-k", "f", "-R"),
         (),
-        ("-k", "f", "--dry-run=client"),
+        ("-k", "f", "--dry-run=client", "--server-side"),
         ("-k", "f", "--prune"),
     ):
-        assert added(*words, status=64)[0] == ""
+        assert added(*words, status=1)[0] == ""
     assert added("-k", "f")[0] == "f"
 
 
 def test_an_atomic_apply_takes_over_all_objects_or_none(plane):
     place = Namespace(plane.kubeconfig, "atomic")
     place.kubectl("apply", "-f", "-", stdin=settings("one", a="1", b="1"))
-    place.apply(settings("two", a="1", b="1"), "--apply", command="submit")
+    place.kubectl("apply", "-f", "-", stdin=settings("two", a="1", b="1"))
     before = place.state("configmaps")
     edit = joined(settings("one", a="2"), settings("two", a="2"), settings("three", a="2"))
     message = place.apply(joined(edit, settings("Four")), "--atomic", status=1)
     assert len(message.splitlines()) == 2 and "0 of 4 objects applied" in message
-    assert place.apply(edit, "--atomic", "--dry-run") == "3 of 3 objects applied (dry run)\n"
+    lines = "configmap/one configured\nconfigmap/two configured\nconfigmap/three created\n"
+    assert place.output(edit, "--atomic", "--dry-run") == lines.replace("\n", " (server dry run)\n")
     assert [one for one in place.state("configmaps") if one in before] == before
-    assert place.apply(edit, "--atomic") == "3 of 3 objects applied\n"
+    assert place.output(edit, "--atomic") == lines
     assert place.data() == {name: {"a": "2"} for name in ("one", "two", "three")}
 
 
@@ -323,6 +229,6 @@ def test_a_takeover_succeeds_while_controllers_write_the_objects(plane, flags):
         return joined(*(deployment(container, app=f"w{n}", name=f"w{n}") for n in range(20)))
 
     place.kubectl("apply", "-f", "-", stdin=workloads("{name: web, image: 'web:1', env: [{name: OLD}]}"))
-    assert place.apply(workloads("{name: web, image: 'web:2'}"), *flags) == "20 of 20 objects applied\n"
+    assert place.apply(workloads("{name: web, image: 'web:2'}"), *flags) == ""
     pods = [one["spec"]["template"]["spec"] for one in place.kubectl.json("get", "deployments")["items"]]
     assert [(pod["containers"][0]["image"], pod["containers"][0].get("env")) for pod in pods] == [("web:2", None)] * 20

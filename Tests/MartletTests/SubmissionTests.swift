@@ -20,11 +20,11 @@ struct SubmissionTests {
         let text = "{apiVersion: v1, kind: Secret, metadata: {name: a}}"
         let manifests = try ManifestReader.read(Array(text.utf8), file: "a.yaml").map { try $0.get() }
         let settings = WriteSettings(
-            namespace: "default", applies: example.operation == "apply", isAtomic: example.isAtomic,
-            isDryRun: example.isDryRun, fieldValidation: .strict)
-        var submission = Submission(manifests, settings, isNamespaceNamed: false)
+            namespace: "default", action: example.operation == "apply" ? .apply(force: true) : .create,
+            isAtomic: example.isAtomic, dryRun: example.isDryRun ? .server : .none)
+        var submission = Submission(manifests, settings)
         var attempts = example.attempts[...]
-        try await submission.send { writes, receive in
+        await submission.send { writes, receive in
             let attempt = attempts.popFirst() ?? "none is left"
             if attempt == "lost" {
                 throw LostConnection(failure: CommandError(.unavailable, attempt), sentIDs: writes.map(\.id))
@@ -87,11 +87,10 @@ struct SubmissionTests {
     /// Returns the number of the request in which each object is sent.
     private func rounds(of text: String) async throws -> [Int] {
         let manifests = try ManifestReader.read(Array(text.utf8), file: "a.yaml").map { try $0.get() }
-        let settings = WriteSettings(
-            namespace: "default", applies: false, isAtomic: false, isDryRun: false, fieldValidation: .strict)
-        var submission = Submission(manifests, settings, isNamespaceNamed: false)
+        let settings = WriteSettings(namespace: "default", action: .create)
+        var submission = Submission(manifests, settings)
         var rounds = manifests.map { _ in 0 }
-        try await submission.send { writes, receive in
+        await submission.send { writes, receive in
             let round = rounds.reduce(0, max) + 1
             for write in writes { rounds[write.id] = round }
             receive(writes.map { WriteOutcome(id: $0.id, code: 201) })

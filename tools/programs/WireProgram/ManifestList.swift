@@ -64,6 +64,11 @@ struct ManifestList {
         }
     }
 
+    /// Renders a directory that has a kustomization, and reads any other path.
+    mutating func readOrRender(_ path: String) async throws {
+        if Kustomize.isKustomization(path) { try await render(path) } else { try await read(path) }
+    }
+
     private static func manifest(
         _ entry: ManifestReader.Entry, for purpose: ManifestReader.Purpose, keepsOutline: Bool
     ) throws -> Manifest {
@@ -104,6 +109,10 @@ struct ManifestList {
     }
 
     // MARK: Results
+
+    var isEmpty: Bool { manifests.isEmpty }
+
+    func reportSkipped() { files.reportSkipped() }
 
     /// Returns the objects in the order of their files, and prints what was left out of directories.
     func all() throws -> [Manifest] {

@@ -15,12 +15,13 @@ public struct MartletWire: AsyncParsableCommand {
         commandName: name,
         abstract: "Validate, convert and apply Kubernetes manifests, and copy objects between clusters.",
         discussion: """
-            Check manifests without a cluster, convert, inspect and apply a file, or copy the objects of one \
+            Check manifests without a cluster, convert, inspect, compare and apply a file, or copy the objects of one \
             cluster to another:
 
                 martlet-wire validate -f manifests/
                 martlet-wire encode -f web.yaml -o web.bin
                 martlet-wire inspect -f web.bin
+                martlet-wire diff -f web.bin
                 martlet-wire apply -f web.bin
                 martlet-wire export --kubeconfig old.kubeconfig -o all.yaml
                 martlet-wire submit --kubeconfig new.kubeconfig -f all.yaml
@@ -30,10 +31,14 @@ public struct MartletWire: AsyncParsableCommand {
 
             Exit status: 0 for success, 1 if an object was rejected, 64 for invalid flags, 65 for invalid \
             input, 66 if the input cannot be read, 69 if the server cannot be reached or refuses the whole \
-            call, 73 if the output cannot be written.
+            call, 73 if the output cannot be written. As in kubectl, apply and delete exit with 1 after any \
+            error, and diff with 2.
             """,
         version: Build.current.description,
-        subcommands: [Validate.self, Encode.self, Decode.self, Inspect.self, Apply.self, Submit.self, Export.self])
+        subcommands: [
+            Validate.self, Encode.self, Decode.self, Inspect.self, Apply.self, ClusterDiff.self, Delete.self,
+            Submit.self, Export.self,
+        ])
 
     /// Also a command of `martlet`.
     public static var validate: any ParsableCommand.Type { Validate.self }
@@ -48,7 +53,34 @@ public struct MartletWire: AsyncParsableCommand {
         if let hint = CommandHint.message(for: words, of: Self.self) {
             CommandError(.usage, "\(name): \(hint)").exit()
         }
-        await main(words)
+        let normalized: [String]
+        do throws(ValidationError) { normalized = try KubectlFlags.normalized(words) } catch {
+            failAsKubectl("\(name): \(error.message)".printable, isDiff: words.contains("diff"))
+        }
+        guard let verb = normalized.first, KubectlFlags.commands.contains(verb) else { return await main(words) }
+        do {
+            var command: any ParsableCommand = try parseAsRoot(normalized)
+            if var own = command as? any AsyncParsableCommand { try await own.run() } else { try command.run() }
+        } catch {
+            guard exitCode(for: error) == .validationFailure else { exit(withError: error) }
+            failAsKubectl(fullMessage(for: error), isDiff: verb == "diff")
+        }
+    }
+
+    private static func failAsKubectl(_ message: String, isDiff: Bool) -> Never {
+        LogOutput.writeLines(message)
+        ProcessEnd.now(status: (isDiff ? ClusterDiff.failure : .failure).rawValue)
+    }
+
+    /// Runs `apply -R --force-conflicts`, which also renders the kustomizations among the paths. It prints only problems
+    /// and a summary, on standard error.
+    ///
+    /// - Throws: `ExitCode` after it has printed an error.
+    public static func apply(_ paths: [String], kubeconfig: String) async throws {
+        let flags: [String] = ["--force-conflicts", "--recursive", "--kubeconfig=\(kubeconfig)"]
+        var command: Apply = try Apply.parse(flags + paths.map { "--filename=\($0)" })
+        command.flags.objects.input.rendersKustomizations = true
+        try await command.reporting { try await command.apply(isQuiet: true) }
     }
 
     /// `validate` and `diff` start helm and kustomize through their own executable. Returns only if this is no such process.
@@ -86,5 +118,10 @@ extension ParsableCommand {
         let result: Result<Void, any Error>
         do { result = .success(try await body()) } catch { result = .failure(error) }
         try reporting(as: program) { try result.get() }
+    }
+
+    /// For kubectl's commands, which have one status for all failures.
+    func reporting(failingWith status: ExitCode, _ body: () async throws -> Void) async throws {
+        do { try await reporting(body) } catch is ExitCode { throw status }
     }
 }

@@ -10,15 +10,11 @@ struct InitialManifests: ParsableArguments {
             valueName: "path"))
     var apply: [String] = []
 
-    /// Does what `martlet-wire submit --apply` does, which lists rejected objects with file and line.
+    /// Does what `martlet-wire apply` does, which lists rejected objects with file and line.
     ///
     /// - Throws: `ExitCode` if a file cannot be read or an object is rejected.
     func load(kubeconfig: String) async throws {
         guard !apply.isEmpty else { return }
-        let words = ["submit", "--apply", "--kubeconfig", kubeconfig, "-f"] + apply
-        guard var submit = try MartletWire.parseAsRoot(words) as? any AsyncParsableCommand else {
-            preconditionFailure("submit is an asynchronous command")
-        }
-        try await submit.run()
+        try await MartletWire.apply(apply, kubeconfig: kubeconfig)
     }
 }

@@ -12,19 +12,29 @@ struct ApplyInput: ParsableArguments {
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp("Render a kustomization with the kustomize or kubectl on the PATH.", valueName: "directory"))
-    var kustomize: String?
+    var kustomize: String = ""
+    /// Whether a path of `-f` may be a kustomization. It has no flag.
+    var rendersKustomizations: Bool = false
 
     func validate() throws {
-        guard kustomize == nil ? !paths.isEmpty : paths.isEmpty && !recursive else {
+        guard kustomize.isEmpty ? !paths.isEmpty : paths.isEmpty && !recursive else {
             throw ValidationError("Name the objects either with -f, or with -k and without -R.")
         }
     }
 
     /// Returns the objects as JSON, with exactly the fields of their sources.
-    func manifests() async throws -> [Manifest] {
+    func manifests(allowsNone: Bool) async throws -> [Manifest] {
         var list = ManifestList(isRecursive: recursive)
-        if let kustomize { try await list.render(kustomize) }
-        for path in paths { try await list.read(path) { "use -k \($0)" } }
-        return try list.asJSON()
+        if !kustomize.isEmpty { try await list.render(kustomize) }
+        for path in paths {
+            if rendersKustomizations {
+                try await list.readOrRender(path)
+            } else {
+                try await list.read(path) { "use -k \($0)" }
+            }
+        }
+        guard allowsNone, list.isEmpty else { return try list.asJSON() }
+        list.reportSkipped()
+        return []
     }
 }

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Manifests
+import OfflineValidation
 import Wire
 
 /// Applies objects as kubectl does: an object with fields to take over is applied, handed over, and applied again.
@@ -11,24 +12,21 @@ struct ApplyWriter {
     /// A takeover fails if a controller has written the object since the apply.
     private static let roundsMax: Int = 10
 
-    private static let uncheckedTakeover: String =
-        "not checked: the apply will also remove the fields that client-side apply or `submit --apply` has written, "
-        + "if the file lacks them"
-
     private var takeover: FieldTakeover { FieldTakeover(manager: settings.fieldManager) }
 
     /// As ``Cluster/write(_:_:receive:)``.
     func write(_ writes: [Cluster.Write], receive: ([WriteOutcome]) -> Void) async throws {
         let byID = Dictionary(uniqueKeysWithValues: writes.map { ($0.id, $0) })
-        var earlierWarnings: [Int: [String]] = [:]
+        var firstOutcomes: [Int: WriteOutcome] = [:]
         func finish(_ outcome: WriteOutcome) -> WriteOutcome {
             var outcome = explained(outcome, byID[outcome.id]?.manifest.identity.name ?? "")
-            guard let warnings = earlierWarnings[outcome.id] else { return outcome }
-            outcome.warnings = warnings + outcome.warnings
+            guard var first = firstOutcomes[outcome.id] else { return outcome }
+            outcome.warnings = first.warnings + outcome.warnings
             outcome.message = "applied, but the fields that its file no longer has are not removed: \(outcome.message)"
             guard !outcome.isSuccess, !outcome.isUnknown, outcome.retryAfterSeconds == 0 else { return outcome }
             // As in kubectl, only the first apply decides whether an object is rejected.
-            return WriteOutcome(id: outcome.id, code: 200, warnings: outcome.warnings + [outcome.message])
+            first.warnings = outcome.warnings + [outcome.message]
+            return first
         }
         guard !settings.isAtomic else { return receive(try await writeAtomically(writes).map(finish)) }
         var applies = writes
@@ -38,13 +36,10 @@ struct ApplyWriter {
             try await cluster.write(exchange(&applies, with: []), settings) { outcomes in
                 for var outcome in outcomes {
                     guard let write = byID[outcome.id] else { continue }
-                    if takeover.mayForce(after: outcome) {
-                        applies.append(write.with(.apply(force: true)))
-                    } else if settings.isDryRun {
-                        if patch(after: &outcome) != nil { outcome.warnings.append(Self.uncheckedTakeover) }
-                        receive([finish(outcome)])
-                    } else if !takenOver.contains(write.id), let patch = patch(after: &outcome) {
-                        earlierWarnings[write.id, default: []] += outcome.warnings
+                    if !takenOver.contains(write.id),
+                        let patch = settings.isDryRun ? preview(outcome, of: write.manifest) : patch(after: &outcome)
+                    {
+                        firstOutcomes[write.id] = outcome
                         patches.append(write.with(.patch(patch)))
                     } else {
                         receive([finish(outcome)])
@@ -54,7 +49,8 @@ struct ApplyWriter {
             guard !patches.isEmpty else { continue }
             try await cluster.write(patches, settings) { outcomes in
                 for outcome in outcomes {
-                    guard outcome.isSuccess || outcome.code == 409, let write = byID[outcome.id] else {
+                    guard outcome.isSuccess && !settings.isDryRun || outcome.code == 409, let write = byID[outcome.id]
+                    else {
                         receive([finish(outcome)])
                         continue
                     }
@@ -103,12 +99,25 @@ struct ApplyWriter {
     }
 
     /// Turns the outcome into a failure if the object's managed fields cannot be read.
-    private func patch(after outcome: inout WriteOutcome) -> [UInt8]? {
+    private func patch(after outcome: inout WriteOutcome) -> Patch? {
         guard outcome.isSuccess else { return nil }
-        do { return try takeover.patch(of: outcome.metadata, at: SystemTime().now) } catch {
+        do {
+            return try takeover.patch(of: outcome.metadata, at: SystemTime().now).map { Patch(.merge, body: $0) }
+        } catch {
             outcome = WriteOutcome(id: outcome.id, code: 500, message: "its managed fields cannot be read: \(error)")
             return nil
         }
+    }
+
+    /// A dry run cannot store a takeover. Instead, it replaces the object with what the second apply would leave.
+    private func preview(_ outcome: WriteOutcome, of manifest: Manifest) -> Patch? {
+        guard FieldTakeover.hasClientSideFields(outcome.metadata),
+            let object = outcome.object.jsonObject, var remainder = takeover.remainder(of: object)
+        else { return nil }
+        // The only field that is applied but not stored. The server copies it to `data`.
+        if manifest.identity.qualifiedKind == "Secret" { remainder["stringData"] = manifest.content?["stringData"] }
+        let operation: Value = .object(["op": .string("replace"), "path": .string(""), "value": .map(remainder)])
+        return Patch(.json, body: Value.list([operation]).json)
     }
 
     private func explained(_ outcome: WriteOutcome, _ name: String) -> WriteOutcome {
@@ -123,12 +132,14 @@ struct ApplyWriter {
 }
 
 extension Cluster.Write {
-    fileprivate func with(_ action: Action) -> Self { Self(id: id, manifest: manifest, action: action) }
+    fileprivate func with(_ action: Action) -> Self {
+        Self(id: id, manifest: manifest, action: action, mayOverlap: mayOverlap)
+    }
 
     fileprivate var precondition: String { manifest.content?.text("metadata", "resourceVersion") ?? "" }
 
     /// A takeover changes the resource version.
     fileprivate var withoutPrecondition: Self {
-        Self(id: id, manifest: manifest.removingMetadata("resourceVersion"), action: action)
+        Self(id: id, manifest: manifest.removingMetadata("resourceVersion"), action: action, mayOverlap: mayOverlap)
     }
 }

@@ -1,42 +1,32 @@
-import APIErrors
 import Manifests
 import Registry
 import Wire
 
-/// Gives the field manager of an apply what client-side `kubectl apply` and `submit --apply` own.
+/// Gives the field manager of an apply what client-side `kubectl apply` owns.
 ///
-/// An apply removes only the fields that its own manager has. Without a takeover, those of the other tools would stay.
+/// An apply removes only the fields that its own manager has. Without a takeover, those of client-side apply would stay.
 struct FieldTakeover {
     let manager: String
 
     static let kubectl: String = "kubectl"
-    private static let annotation: String = LastApplied.annotation
+    static let annotation: String = LastApplied.annotation
     /// Keeps the annotation, with which users can return to client-side apply.
     private static let annotationManager: String = "kubectl-last-applied"
 
     /// Returns the merge patch of an object's managed fields, or nil if there is nothing to take over.
     func patch(of metadata: ValueMap, at now: Timestamp) throws(JSONError) -> [UInt8]? {
-        let before = metadata.maps("managedFields")
-        let clientSide = Set(before.filter { !$0.isApply && Self.ownsAnnotation($0) }.map { $0.text("manager") })
-            // `submit` has only copied the annotation, along with fields that no manifest has.
-            .subtracting([Cluster.userAgent])
-        func isFormer(_ entry: ValueMap) -> Bool {
-            let isOfSubmit = takesFromSubmit && entry.isApply && entry.text("manager") == Cluster.userAgent
-            let isClientSide = !entry.isApply && clientSide.contains(entry.text("manager"))
-            return entry.text("subresource").isEmpty && (isOfSubmit || isClientSide)
-        }
-        let former = before.filter(isFormer)
-        var entries = before.filter { !isFormer($0) }
+        let (former, others) = Self.divided(metadata)
+        var entries: [ValueMap] = others
         let needsKeeper =
             manager == Self.kubectl && metadata[at: "annotations", Self.annotation] != nil
             && !entries.contains { $0.isApply && Self.ownsAnnotation($0) }
-        let index = entries.firstIndex { $0.isApply && $0.text("manager") == manager && $0.text("subresource").isEmpty }
+        let index = entries.firstIndex { $0.isApply(of: manager) }
         guard !former.isEmpty || needsKeeper, var own = index.map({ entries.remove(at: $0) }) ?? former.first
         else { return nil }
         own["manager"] = .string(manager)
         own["operation"] = .string("Apply")
         // kubectl drops the client-side entries of other versions.
-        for entry in former where entry.isApply || entry["apiVersion"] == own["apiVersion"] {
+        for entry in former where entry["apiVersion"] == own["apiVersion"] {
             let fields = try [own, entry].map { (entry) throws(JSONError) in
                 try FieldSet(json: Value.map(entry.map("fieldsV1")).json)
             }
@@ -55,15 +45,65 @@ struct FieldTakeover {
         return Value.map(patch).json
     }
 
-    /// Whether an apply has failed only because it changes fields that it is about to take over.
-    func mayForce(after outcome: WriteOutcome) -> Bool {
-        // Kubernetes names the other manager only in the text of a cause.
-        takesFromSubmit && !outcome.conflicts.isEmpty
-            && outcome.conflicts.allSatisfy { $0.message == "conflict with \"\(Cluster.userAgent)\"" }
+    static func hasClientSideFields(_ metadata: ValueMap) -> Bool { !divided(metadata).former.isEmpty }
+
+    /// Returns the result of a dry run without the fields that the takeover would remove, or nil if there are none.
+    ///
+    /// The server has yet to set the defaults among these fields again.
+    func remainder(of object: ValueMap) -> ValueMap? {
+        let (former, others) = Self.divided(object.map("metadata"))
+        var kept: [ValueMap] = others.map { $0.map("fieldsV1") }
+        if manager == Self.kubectl {
+            var annotation = ValueMap()
+            annotation[at: "f:metadata", "f:annotations", "f:\(Self.annotation)"] = .map(ValueMap())
+            kept.append(annotation)
+        }
+        let removed: [ValueMap] = former.filter { $0["apiVersion"] == object["apiVersion"] }.map { $0.map("fieldsV1") }
+        let result: ValueMap? = Self.remainder(of: .map(object), without: removed, keeping: kept)?.asMap
+        return result == object ? nil : result
     }
 
-    /// Whoever names another manager shares the object with it.
-    private var takesFromSubmit: Bool { manager == Self.kubectl }
+    /// The field sets are in the format FieldsV1, and begin at the value.
+    private static func remainder(of value: Value, without removed: [ValueMap], keeping kept: [ValueMap]) -> Value? {
+        guard !removed.isEmpty else { return value }
+        if kept.isEmpty, removed.contains(where: { $0.isEmpty || $0["."] != nil }) { return nil }
+        switch value {
+        case .map(var map):
+            for entry in map.entries {
+                func below(_ sets: [ValueMap]) -> [ValueMap] { sets.compactMap { $0["f:\(entry.key)"]?.asMap } }
+                map[entry.key] = remainder(of: entry.value, without: below(removed), keeping: below(kept))
+            }
+            return .map(map)
+        case .list(let items):
+            return .list(
+                items.compactMap { item in
+                    func below(_ sets: [ValueMap]) -> [ValueMap] {
+                        sets.flatMap(\.entries).filter { selects($0.key, item) }.compactMap(\.value.asMap)
+                    }
+                    return remainder(of: item, without: below(removed), keeping: below(kept))
+                })
+        default: return value
+        }
+    }
+
+    /// Whether a step such as `k:{"name":"web"}` or `v:"a"` names an item of a list.
+    private static func selects(_ step: String, _ item: Value) -> Bool {
+        let json: [UInt8] = Array(step.utf8.dropFirst(2))
+        guard step.hasPrefix("k:") else { return step.hasPrefix("v:") && json == item.json }
+        return json.jsonObject?.entries.allSatisfy { item.asMap?[$0.key] == $0.value } == true
+    }
+
+    /// Returns the managed fields of client-side apply, and the others.
+    private static func divided(_ metadata: ValueMap) -> (former: [ValueMap], others: [ValueMap]) {
+        let entries: [ValueMap] = metadata.maps("managedFields")
+        let clientSide = Set(entries.filter { !$0.isApply && ownsAnnotation($0) }.map { $0.text("manager") })
+            // `submit` has only copied the annotation, along with fields that no manifest has.
+            .subtracting([Cluster.userAgent])
+        func isFormer(_ entry: ValueMap) -> Bool {
+            !entry.isApply && entry.text("subresource").isEmpty && clientSide.contains(entry.text("manager"))
+        }
+        return (entries.filter(isFormer), entries.filter { !isFormer($0) })
+    }
 
     private static func ownsAnnotation(_ entry: ValueMap) -> Bool {
         entry[at: "fieldsV1", "f:metadata", "f:annotations", "f:\(annotation)"] != nil
@@ -72,4 +112,7 @@ struct FieldTakeover {
 
 extension ValueMap {
     fileprivate var isApply: Bool { text("operation") == "Apply" }
+
+    /// Whether this entry of managed fields has what a manager has applied to the object itself.
+    func isApply(of manager: String) -> Bool { isApply && text("manager") == manager && text("subresource").isEmpty }
 }

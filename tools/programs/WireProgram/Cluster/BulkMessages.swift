@@ -13,15 +13,17 @@ import Wire
 enum BulkMessages {
     private static let unknownEffect: UInt64 = 3
 
-    /// - Parameter resources: The resource of each kind that is patched.
-    static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings, resources: [ObjectIdentity: String])
+    /// - Parameter resources: The resource of each patch and delete, by its ID.
+    static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings, resources: [Int: String])
         -> [UInt8]
     {
         var batch = FieldWriter()
         for write in writes {
-            let identity = write.manifest.identity
             batch.addMessage(2) { operation in
                 operation.add(1, UInt64(write.id))
+                if let resource = resources[write.id] {
+                    operation.addMessage(2) { addTarget(write.manifest.identity, resource, to: &$0) }
+                }
                 switch write.action {
                 case .read: preconditionFailure("a batch has no reads")
                 case .create:
@@ -35,13 +37,19 @@ enum BulkMessages {
                         apply.add(2, force)
                     }
                 case .patch(let patch):
-                    operation.addMessage(2) { target in
-                        target.add(1, identity.apiVersion)
-                        target.add(2, resources[identity.ofKind] ?? "")
-                        target.add(3, identity.namespace)
-                        target.add(4, identity.name)
+                    operation.addMessage(12) { message in
+                        message.add(1, UInt64(patch.kind == .json ? 2 : 1))
+                        message.add(2, patch.body)
                     }
-                    operation.addMessage(12) { $0.add(2, patch) }
+                case .delete(let deletion):
+                    operation.addMessage(14) { message in
+                        message.add(1, deletion.uid(of: write.manifest) ?? "")
+                        message.add(3, deletion.propagation.rawValue)
+                        guard let seconds = deletion.gracePeriodSeconds else { return }
+                        message.add(4, UInt64(seconds))
+                        // The writer leaves out a zero, which a member of a oneof needs.
+                        if seconds == 0 { ([4 << 3, 0] as [UInt8]).withRawSpan { message.add(encoded: $0) } }
+                    }
                 }
             }
         }
@@ -51,12 +59,20 @@ enum BulkMessages {
         }
         batch.addMessage(3) { $0.add(3, settings.namespace) }
         batch.add(6, settings.isAtomic)
+        batch.add(7, writes.contains { !$0.mayOverlap })
         batch.add(8, settings.fieldManager)
         batch.add(9, settings.fieldValidation.parameter)
         batch.add(10, settings.isDryRun)
         batch.add(11, settings.runID)
         batch.add(12, true)  // nobody resumes the run
         return batch.bytes
+    }
+
+    private static func addTarget(_ identity: ObjectIdentity, _ resource: String, to target: inout FieldWriter) {
+        target.add(1, identity.apiVersion)
+        target.add(2, resource)
+        target.add(3, identity.namespace)
+        target.add(4, identity.name)
     }
 
     static func outcomes(_ result: [UInt8]) throws(FieldReader.Failure) -> [WriteOutcome] {
@@ -98,16 +114,17 @@ enum BulkMessages {
         } catch { throw FieldReader.Failure("\(error)") }
     }
 
-    /// A request for whole objects in JSON.
-    static func readRequest(_ resources: [APIResource], namespace: String, selector: String) -> [UInt8] {
+    /// A request for whole objects in JSON. A target without a name selects all objects of its resource.
+    static func readRequest(_ targets: [(resource: APIResource, namespace: String, name: String)], selector: String)
+        -> [UInt8]
+    {
         var request = FieldWriter()
-        for resource in resources {
+        for (resource, namespace, name) in targets {
+            var identity: ObjectIdentity = resource.identity
+            identity.namespace = resource.isNamespaced ? namespace : ""
+            identity.name = name
             request.addMessage(1) { selection in
-                selection.addMessage(1) { target in
-                    target.add(1, resource.apiVersion)
-                    target.add(2, resource.name)
-                    if resource.isNamespaced { target.add(3, namespace) }
-                }
+                selection.addMessage(1) { addTarget(identity, resource.name, to: &$0) }
                 selection.add(3, selector)
             }
         }

@@ -3,6 +3,7 @@ import APIErrors
 import CommandSupport
 import GRPC
 import KubeClient
+import Manifests
 import Posix
 import Wire
 
@@ -35,17 +36,60 @@ extension Cluster {
     ) async throws -> [ValueMap] {
         var objects: [ValueMap] = []
         for resource in resources {
-            let pager = client.jsonPager(at: resource.path(namespace: namespace), Selection(labels: selector))
-            let items = try await pager.all { progress.advance(by: 0, detail: ", \(objects.count + $0) objects") }
-            for item in items {
-                guard var object = readable(item, of: resource.kind) else { continue }
-                object["apiVersion"] = .string(resource.apiVersion)
-                object["kind"] = .string(resource.kind)
-                objects.append(object)
+            objects += try await list(resource, namespace: namespace, selector: selector) { [count = objects.count] in
+                progress.advance(by: 0, detail: ", \(count + $0) objects")
             }
             progress.advance(by: 1, detail: ", \(objects.count) objects")
         }
         return objects
+    }
+
+    /// - Parameter progress: Called after each page, with the number of objects so far.
+    func list(_ resource: APIResource, namespace: String, selector: String, progress: (Int) -> Void = { _ in })
+        async throws -> [ValueMap]
+    {
+        let pager = client.jsonPager(at: resource.path(namespace: namespace), Selection(labels: selector))
+        return try await pager.all(progress: progress).compactMap { item in
+            guard var object = readable(item, of: resource.kind) else { return nil }
+            object["apiVersion"] = .string(resource.apiVersion)
+            object["kind"] = .string(resource.kind)
+            return object
+        }
+    }
+
+    /// Returns the outcome of reading the object of each manifest, in their order.
+    ///
+    /// - Parameter manifests: Each has its name, and its namespace if it needs one.
+    func current(_ manifests: [Manifest]) async throws -> [WriteOutcome] {
+        var outcomes: [WriteOutcome] = manifests.indices.map { WriteOutcome(id: $0, code: 404) }
+        let reads: [Write] = manifests.indices.map { Write(id: $0, manifest: manifests[$0], action: .read) }
+        let served = try await served(reads) { for outcome in $0 { outcomes[outcome.id] = outcome } }
+        let parts = stride(from: 0, to: served.count, by: Self.bulkResourcesMax).map {
+            Array(served[$0...].prefix(Self.bulkResourcesMax))
+        }
+        let found: [[WriteOutcome]?] = try await Self.concurrently(parts) { try await currentInBulk($0) }
+        for outcome in found.flatMap({ $0 ?? [] }) { outcomes[outcome.id] = outcome }
+        let rest: [Write] = zip(parts, found).flatMap { $1 == nil ? $0.map(\.write) : [] }
+        try await request(rest, WriteSettings(namespace: "", action: .read, returnsObjects: true)) {
+            for outcome in $0 { outcomes[outcome.id] = outcome }
+        }
+        return outcomes
+    }
+
+    /// Returns the objects that exist, or nil if each needs its own request. One forbidden object fails a whole call.
+    private func currentInBulk(_ reads: [(write: Write, resource: APIResource)]) async throws -> [WriteOutcome]? {
+        guard hasBulkService else { return nil }
+        let targets = reads.map { ($0.resource, $0.write.manifest.identity.namespace, $0.write.manifest.identity.name) }
+        var outcomes: [WriteOutcome] = []
+        do {
+            try await readInBulk(BulkMessages.readRequest(targets, selector: "")) { selection, json in
+                guard reads.indices.contains(selection) else { throw unreadable("a bulk read") }
+                var outcome = WriteOutcome(id: reads[selection].write.id, code: 200)
+                try outcome.add(object: json)
+                outcomes.append(outcome)
+            }
+        } catch is APIError { return nil }
+        return outcomes
     }
 
     private func readable(_ json: [UInt8], of kind: String) -> ValueMap? {
@@ -61,18 +105,26 @@ extension Cluster {
     private func readInBulk(
         _ resources: [APIResource], _ namespace: String, _ selector: String, _ progress: ProgressBar
     ) async throws -> [ValueMap] {
-        let call = try await GRPCClientCall.begin("Read", kubeconfig: kubeconfig)
         var objects: [ValueMap] = []
-        var current = 0
+        var current: Int = 0
+        let request: [UInt8] = BulkMessages.readRequest(resources.map { ($0, namespace, "") }, selector: selector)
+        try await readInBulk(request) { selection, json in
+            if let object = readable(json, of: "object") { objects.append(object) }
+            guard selection > current || objects.count.isMultiple(of: 500) else { return }
+            progress.advance(by: selection - current, detail: ", \(objects.count) objects")
+            current = selection
+        }
+        return objects
+    }
+
+    private func readInBulk(_ request: [UInt8], receive: (_ selection: Int, _ json: [UInt8]) throws -> Void)
+        async throws
+    {
+        let call = try await GRPCClientCall.begin("Read", kubeconfig: kubeconfig)
         do {
-            await call.finish(with: BulkMessages.readRequest(resources, namespace: namespace, selector: selector))
+            await call.finish(with: request)
             while let message = try await call.nextMessage() {
-                let before: Int = current
-                for (selection, json) in try BulkMessages.objects(message) {
-                    if let object = readable(json, of: "object") { objects.append(object) }
-                    current = max(current, selection)
-                }
-                progress.advance(by: current - before, detail: ", \(objects.count) objects")
+                for (selection, json) in try BulkMessages.objects(message) { try receive(selection, json) }
             }
         } catch {
             await call.shutdown()
@@ -83,6 +135,5 @@ extension Cluster {
             throw APIError(code: code, reason: .unknown, message: status.message)
         }
         await call.shutdown()
-        return objects
     }
 }

@@ -9,23 +9,31 @@ import OfflineValidation
 import Timeouts
 import Wire
 
+enum DryRun: String, CaseIterable, Sendable {
+    case none
+    /// The server checks each write, and stores nothing.
+    case server
+    /// No write is sent.
+    case client
+}
+
 struct WriteSettings: Sendable {
     /// Of objects that name none.
     let namespace: String
-    let applies: Bool
+    let action: Cluster.Write.Action
     /// Whether all objects are one batch.
-    let isAtomic: Bool
-    let isDryRun: Bool
-    let fieldValidation: FieldValidation
-    /// Whether an apply takes over the fields of other managers.
-    var forcesConflicts: Bool = true
+    var isAtomic: Bool = false
+    var dryRun: DryRun = .none
+    var fieldValidation: FieldValidation = .strict
     var fieldManager: String = Cluster.userAgent
-    /// Whether each success has the object's metadata.
-    var returnsMetadata: Bool = false
+    /// Whether a success needs more of its object than the metadata.
+    var returnsObjects: Bool = false
     /// Begins the request ID of each create, so that the bulk service recognizes a repetition.
     let runID: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
 
-    var action: Cluster.Write.Action { applies ? .apply(force: forcesConflicts) : .create }
+    var isDryRun: Bool { dryRun != .none }
+    /// Whether each success has the object's metadata.
+    var returnsMetadata: Bool { action != .create }
 
     func namespace(of manifest: Manifest) -> String {
         manifest.identity.namespace.isEmpty ? namespace : manifest.identity.namespace
@@ -45,6 +53,8 @@ struct WriteOutcome: Sendable {
     /// If it is positive, the object can be sent again. The REST client follows `Retry-After` by itself.
     var retryAfterSeconds = 0
     var warnings: [String] = []
+    /// The response as JSON.
+    var object: [UInt8] = []
     var metadata: ValueMap = ValueMap()
 
     /// Whether the write may have taken effect although it has failed.
@@ -61,10 +71,16 @@ struct WriteOutcome: Sendable {
 
     var lacksNamespace: Bool { code == 404 && subject == "namespaces" }
 
+    /// Whether the server has the kind, but not the object.
+    var isMissing: Bool {
+        code == 404 && ![.webhook, .unknownKind].contains(APIError.Trigger(code: code, message: message))
+    }
+
     /// The fields of other managers that an apply would change.
     var conflicts: [APIError.Cause] { causes.filter { $0.reason == "FieldManagerConflict" } }
 
     mutating func add(object json: [UInt8]) throws(JSONError) {
+        object = json
         metadata = try Value(json: Array(JSONParts.members(of: json[...])?["metadata"] ?? [])).asMap ?? ValueMap()
     }
 
@@ -74,7 +90,7 @@ struct WriteOutcome: Sendable {
     }
 }
 
-/// A call of the bulk service has ended early. The objects without an outcome can be sent again.
+/// A request or a call of the bulk service has ended early. The objects without an outcome can be sent again.
 struct LostConnection: Error {
     let failure: CommandError
     /// The objects that may have reached the server.
@@ -88,8 +104,9 @@ extension Cluster {
         enum Action: Equatable, Sendable {
             case create, read
             case apply(force: Bool)
-            /// A merge patch of the manifest's object.
-            case patch([UInt8])
+            /// Of the manifest's object.
+            case patch(Patch)
+            case delete(Deletion)
         }
 
         let id: Int
@@ -97,6 +114,8 @@ extension Cluster {
         let action: Action
         /// Whether an earlier attempt may have taken effect.
         var isDoubtful: Bool = false
+        /// Whether it may overlap with the previous write, if that is of the same kind.
+        var mayOverlap: Bool = true
     }
 
     /// Leaves room in a message for the other fields of a batch.
@@ -107,14 +126,18 @@ extension Cluster {
     /// may take.
     private static let silenceMax: Duration = .seconds(90)
     /// Within the seats that a kube-apiserver's priority levels have for one user.
-    private static let concurrentRequestsMax = 16
+    static let concurrentRequestsMax: Int = 16
     private static let metadataType: String =
         "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
 
-    /// Creates or applies objects that do not depend on each other.
+    /// Writes different objects in their order. Only neighbors of one kind overlap.
     ///
     /// - Parameter receive: Is called with outcomes as they arrive, also before an error.
     func write(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
+        if settings.dryRun == .client {
+            let served = try await served(writes, receive)
+            return receive(served.map { WriteOutcome(id: $0.write.id, code: 200, object: $0.write.manifest.bytes) })
+        }
         if hasBulkService { return try await writeInBulk(writes, settings, receive) }
         guard !settings.isAtomic else {
             // A server that cannot be reached is reported as that.
@@ -125,65 +148,58 @@ extension Cluster {
         try await request(writes, settings, receive: receive)
     }
 
+    /// Returns the writes whose kinds the server has. The others get their outcomes.
+    func served(_ writes: [Write], _ receive: ([WriteOutcome]) -> Void) async throws
+        -> [(write: Write, resource: APIResource)]
+    {
+        let resources = try await resources(of: writes.map(\.manifest))
+        var served: [(write: Write, resource: APIResource)] = []
+        for write in writes {
+            switch resources[write.manifest.identity.ofKind] {
+            case .success(let resource)?: served.append((write, resource))
+            case .failure(let error)?: receive([WriteOutcome(id: write.id, code: error.code, message: error.message)])
+            case nil: preconditionFailure("each kind has a result")
+            }
+        }
+        return served
+    }
+
     // MARK: REST
 
     /// Does the same with one request for each object.
     func request(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
-        let resources = try await resources(of: writes.map(\.manifest))
-        var unsent: ArraySlice<Write> = writes[...]
+        var unsent = try await served(writes, receive)[...]
+        var lost: [WriteOutcome] = []
         try await withThrowingTaskGroup(of: WriteOutcome.self) { group in
-            var idleCount: Int = Self.concurrentRequestsMax
+            var runningCount: Int = 0
+            var runningKind: String = ""
             while true {
-                while idleCount > 0, let write = unsent.popFirst() {
-                    guard let resource = resources[write.manifest.identity.ofKind] else { continue }
+                while lost.isEmpty, runningCount < Self.concurrentRequestsMax, let (write, resource) = unsent.first {
+                    let kind: String = write.manifest.identity.qualifiedKind
+                    guard runningCount == 0 || write.action == .read || write.mayOverlap && kind == runningKind
+                    else { break }
                     group.addTask { try await request(write, resource, settings) }
-                    idleCount -= 1
+                    unsent.removeFirst()
+                    runningKind = kind
+                    runningCount += 1
                 }
                 guard let outcome = try await group.next() else { return }
-                receive([outcome])
-                idleCount += 1
+                if outcome.code == 0 { lost.append(outcome) } else { receive([outcome]) }
+                runningCount -= 1
             }
         }
+        guard let first = lost.first else { return }
+        throw LostConnection(failure: CommandError(.unavailable, first.message), sentIDs: lost.map(\.id))
     }
 
-    /// Returns the resource of each kind, or why there is none.
-    func resources(of manifests: [Manifest]) async throws -> [ObjectIdentity: Result<APIResource, APIError>] {
-        var resources: [ObjectIdentity: Result<APIResource, APIError>] = [:]
-        let kinds = Set(manifests.map(\.identity.ofKind))
-        for (apiVersion, kinds) in Dictionary(grouping: kinds, by: \.apiVersion) {
-            var served: [APIResource] = []
-            var failure: APIError?
-            do { served = try await self.resources(of: apiVersion) } catch {
-                guard error.code != 0, error.code != 401 else { throw error }
-                if !error.isNotFound {
-                    failure = APIError(
-                        code: error.code, reason: error.reason, message: "\(apiVersion): \(error.message)")
-                }
-            }
-            for kind in kinds {
-                let text = "no matches for kind \"\(kind.kind)\" in version \"\(apiVersion)\""
-                resources[kind] =
-                    served.first { $0.kind == kind.kind }.map { .success($0) }
-                    ?? .failure(failure ?? APIError(code: 404, reason: .notFound, message: text))
-            }
-        }
-        return resources
-    }
-
-    private func request(
-        _ write: Write, _ found: Result<APIResource, APIError>, _ settings: WriteSettings
-    ) async throws -> WriteOutcome {
-        let id = write.id
-        let manifest = write.manifest
-        let resource: APIResource
-        do throws(APIError) { resource = try found.get() } catch {
-            return WriteOutcome(id: id, code: error.code, message: error.message)
-        }
-        guard !settings.applies || !manifest.identity.name.isEmpty else {
-            return WriteOutcome(id: id, code: 400, message: "metadata.name is required for an apply")
-        }
+    /// The code of the outcome is 0 if a write that can be repeated has got no response.
+    private func request(_ write: Write, _ resource: APIResource, _ settings: WriteSettings) async throws
+        -> WriteOutcome
+    {
+        let id: Int = write.id
+        let manifest: Manifest = write.manifest
         let path: String = resource.path(
-            namespace: settings.namespace(of: manifest), name: settings.applies ? manifest.identity.name : nil)
+            namespace: settings.namespace(of: manifest), name: write.action == .create ? nil : manifest.identity.name)
         var query = "fieldManager=\(PercentEncoding.encode(settings.fieldManager))"
         query += "&fieldValidation=\(settings.fieldValidation.parameter)"
         if write.action == .apply(force: true) { query += "&force=true" }
@@ -197,10 +213,14 @@ extension Cluster {
             request.method = "POST"
             request.contentType = (manifest.isProtobuf ? MediaType.protobuf : .json).rawValue
         case .patch(let patch):
-            request.contentType = Patch.Kind.merge.rawValue
-            request.body = patch
+            request.contentType = patch.kind.rawValue
+            request.body = patch.body
+        case .delete(let deletion):
+            request = RESTRequest(method: "DELETE", target: path + (settings.isDryRun ? "?dryRun=All" : ""))
+            request.contentType = MediaType.json.rawValue
+            request.body = deletion.options(for: manifest, isDryRun: settings.isDryRun)
         }
-        if settings.returnsMetadata { request.accept = Self.metadataType }
+        if settings.returnsMetadata, !settings.returnsObjects { request.accept = Self.metadataType }
         var outcome = WriteOutcome(id: id)
         var body: [UInt8] = []
         do throws(APIError) {
@@ -211,11 +231,15 @@ extension Cluster {
             // The connection can be used again after the end of the body.
             while let bytes = try await response.body.next() { if settings.returnsMetadata { body += bytes } }
         } catch {
-            guard error.code != 0 else { throw CommandError(.unavailable, "\(kubeconfig.authority): \(error.message)") }
+            guard error.code != 0 else {
+                let message: String = "\(kubeconfig.authority): \(error.message)"
+                guard write.action != .create, write.action != .read else { throw CommandError(.unavailable, message) }
+                return WriteOutcome(id: id, message: message)
+            }
             outcome.reason = error.reason.rawValue
             outcome.message = error.message
             outcome.add(error.details)
-            outcome.inferEffect(isRepeatable: settings.applies)
+            outcome.inferEffect(isRepeatable: write.action != .create)
         }
         guard outcome.isSuccess, settings.returnsMetadata else { return outcome }
         do { try outcome.add(object: body) } catch { throw unreadable(path) }
@@ -244,10 +268,15 @@ extension Cluster {
     private func writeInBulk(_ writes: [Write], _ settings: WriteSettings, _ receive: ([WriteOutcome]) -> Void)
         async throws
     {
-        let patched = try await resources(
-            of: writes.filter { if case .patch = $0.action { true } else { false } }.map(\.manifest)
-        )
-        .mapValues { try $0.get().name }
+        // Only creates and applies have the object, from which the server takes the resource.
+        var failedIDs: Set<Int> = []
+        let named = try await served(writes.filter(\.action.needsResource)) { outcomes in
+            failedIDs.formUnion(outcomes.map(\.id))
+            receive(outcomes)
+        }
+        let resources: [Int: String] = Dictionary(uniqueKeysWithValues: named.map { ($0.write.id, $0.resource.name) })
+        guard failedIDs.isEmpty || !settings.isAtomic else { return }
+        let writes: [Write] = writes.filter { !failedIDs.contains($0.id) }
         let call: GRPCClientCall
         do { call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig) } catch let failure as CommandError
         {
@@ -260,7 +289,7 @@ extension Cluster {
             for batch in batches {
                 sentIDs += batch.map { $0.id }
                 // Reading the results throws the reason.
-                do { try await call.send(BulkMessages.batch(batch, settings, resources: patched)) } catch {
+                do { try await call.send(BulkMessages.batch(batch, settings, resources: resources)) } catch {
                     return sentIDs
                 }
             }
@@ -327,7 +356,7 @@ extension Cluster {
         var bytes = 0
         for write in writes {
             bytes += write.manifest.bytes.count
-            if batches.last?.count ?? batchObjectsMax == batchObjectsMax || bytes > batchBytesMax {
+            if batches.last?.count ?? batchObjectsMax == batchObjectsMax || bytes > batchBytesMax || !write.mayOverlap {
                 batches.append([])
                 bytes = write.manifest.bytes.count
             }
@@ -337,7 +366,19 @@ extension Cluster {
     }
 }
 
+extension Cluster.Write.Action {
+    fileprivate var needsResource: Bool {
+        switch self {
+        case .create, .apply: false
+        case .read, .patch, .delete: true
+        }
+    }
+}
+
 extension ObjectIdentity {
     /// The identity without the names.
     var ofKind: ObjectIdentity { ObjectIdentity(apiVersion: apiVersion, kind: kind) }
+
+    /// The same for an object in all its API versions.
+    var key: [String] { [qualifiedKind, namespace, name] }
 }

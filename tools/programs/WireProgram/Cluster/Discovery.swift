@@ -5,6 +5,7 @@ import Encodings
 import KubeClient
 import Manifests
 import Posix
+import Synchronization
 import Wire
 
 /// A resource in one version, as discovery describes it.
@@ -35,7 +36,51 @@ struct APIResource: Hashable, Sendable {
     }
 }
 
+/// The resources that a connection has found, by their kinds. A missing one may be defined later.
+final class DiscoveredResources: Sendable {
+    fileprivate let byKind: Mutex<[ObjectIdentity: APIResource]> = Mutex([:])
+}
+
 extension Cluster {
+    func resources(of manifests: [Manifest]) async throws -> [ObjectIdentity: Result<APIResource, APIError>] {
+        try await resources(ofKinds: Set(manifests.map(\.identity.ofKind)))
+    }
+
+    /// Returns the resource of each kind, or why there is none.
+    func resources(ofKinds kinds: Set<ObjectIdentity>) async throws -> [ObjectIdentity: Result<APIResource, APIError>] {
+        let versions: Set<String> = discovered.byKind.withLock { known in
+            Set(kinds.filter { known[$0] == nil }.map(\.apiVersion))
+        }
+        let failures: [(String, APIError)?] = try await Self.concurrently(Array(versions)) { version in
+            try await discover(version).map { (version, $0) }
+        }
+        let failed: [String: APIError] = Dictionary(uniqueKeysWithValues: failures.compactMap { $0 })
+        let known: [ObjectIdentity: APIResource] = discovered.byKind.withLock { $0 }
+        var resources: [ObjectIdentity: Result<APIResource, APIError>] = [:]
+        for kind in kinds {
+            let text = "no matches for kind \"\(kind.kind)\" in version \"\(kind.apiVersion)\""
+            resources[kind] =
+                known[kind].map { .success($0) }
+                ?? .failure(failed[kind.apiVersion] ?? APIError(code: 404, reason: .notFound, message: text))
+        }
+        return resources
+    }
+
+    /// Records the resources of an API version. Returns the error of a version that exists but does not respond.
+    private func discover(_ apiVersion: String) async throws(APIError) -> APIError? {
+        do throws(APIError) {
+            let served: [APIResource] = try await resources(of: apiVersion)
+            discovered.byKind.withLock { known in
+                known.merge(served.map { ($0.identity, $0) }) { first, _ in first }
+            }
+            return nil
+        } catch {
+            guard error.code != 0, error.code != 401 else { throw error }
+            guard !error.isNotFound else { return nil }
+            return APIError(code: error.code, reason: error.reason, message: "\(apiVersion): \(error.message)")
+        }
+    }
+
     func resources(of apiVersion: String) async throws(APIError) -> [APIResource] {
         try await client.resources(of: apiVersion).map { kind, resource in
             APIResource(

@@ -1,6 +1,5 @@
 import ArgumentParser
 import CommandSupport
-import KubeClient
 import Manifests
 import OfflineValidation
 
@@ -8,30 +7,21 @@ struct Apply: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         abstract: "Create or change objects in a cluster, as kubectl apply --server-side does.",
         discussion: """
-            Reads YAML, JSON and the output of `encode`. A field that you have removed from a file is removed from \
-            its object, also if kubectl apply or `submit --apply` has written it. Objects are sent concurrently, \
-            after the namespaces, CustomResourceDefinitions and other objects that they need. Each error names \
-            its file and line.
+            Reads YAML, JSON and the output of `encode`, and prints for each object whether it was created, \
+            configured or unchanged. A field that you have removed from a file is removed from its object, also if \
+            kubectl apply has written it. Namespaces, CustomResourceDefinitions and other prerequisites are sent \
+            first. Each error names its file and line.
 
                 martlet-wire apply -f manifests/
                 martlet-wire apply -k overlays/prod --dry-run=server
+                martlet-wire apply -n shop -f manifests/ --prune --applyset shop
                 helm template web ./chart | martlet-wire apply -n shop -f -
+
+            -n names the namespace of the objects, and rejects those of another one. kubectl's other global flags \
+            work too, also before the command.
             """)
 
-    enum DryRun: String, CaseIterable, ExpressibleByArgument { case none, server, client }
-
-    @OptionGroup var input: ApplyInput
-    @OptionGroup var cluster: KubeconfigOptions
-    @Option(
-        name: [.customShort("n", allowingJoined: true), .long],
-        help: "Namespace of the objects. An object that names another one is rejected. (default: the context's)")
-    var namespace: String?
-    @Option(help: ArgumentHelp("Name of the manager that owns the applied fields.", valueName: "name"))
-    var fieldManager: String = FieldTakeover.kubectl
-    @Option(
-        defaultAsFlag: true, parsing: .next,
-        help: ArgumentHelp("Also change the fields of other managers, such as autoscaled replicas.", valueName: "bool"))
-    var forceConflicts: Bool? = nil
+    @OptionGroup var flags: ApplyFlags
     @Option(
         name: .customLong("validate"), defaultAsFlag: FieldValidation.strict, parsing: .next,
         help: ArgumentHelp(
@@ -40,49 +30,77 @@ struct Apply: AsyncParsableCommand {
     var fieldValidation: FieldValidation? = nil
     @Option(
         defaultAsFlag: DryRun.server, parsing: .next,
-        help: ArgumentHelp("With server, the server checks the objects and stores nothing.", valueName: "mode"))
+        help: ArgumentHelp(
+            "With server, the server checks the objects and stores nothing. With client, they are neither sent nor compared.",
+            valueName: "mode"))
     var dryRun: DryRun? = nil
     @Flag(help: "Apply all objects, or none if one is rejected. Needs Martlet's bulk service.")
     var atomic: Bool = false
-    @Option(
-        defaultAsFlag: true, parsing: .next,
-        help: ArgumentHelp("Accepted for kubectl's command lines. Every apply is server-side.", valueName: "bool"))
-    var serverSide: Bool? = nil
+    @Option(name: .shortAndLong, help: ArgumentHelp("Print the names or the stored objects.", valueName: "format"))
+    var output: ResultFormat?
+    @Flag(help: "Keep metadata.managedFields in the printed objects.")
+    var showManagedFields: Bool = false
+    @Flag(help: "Wait until the pruned objects are gone. As in kubectl, it does not wait for rollouts.")
+    var wait: Bool = false
+    @OptionGroup var pruning: DeletionFlags
 
-    func run() async throws {
-        try await reporting {
-            guard dryRun != .client else {
-                throw CommandError(
-                    .usage, "a server-side apply has no --dry-run=client: use --dry-run=server, or `validate` offline")
-            }
-            guard serverSide != false else {
-                throw CommandError(.usage, "every apply is server-side: leave out --server-side=false")
-            }
-            let manifests = try await input.manifests()
-            let kubeconfig = try await cluster.loaded()
-            let named = namespace == "" ? nil : namespace
-            let settings = WriteSettings(
-                namespace: named ?? kubeconfig.namespace ?? "default",
-                applies: true, isAtomic: atomic, isDryRun: dryRun == .server,
-                fieldValidation: fieldValidation ?? .strict, forcesConflicts: forceConflicts == true,
-                fieldManager: fieldManager, returnsMetadata: true)
-            try await Cluster.connect(to: kubeconfig) { cluster in
-                let scopes = try await Scopes(of: manifests, in: cluster)
-                let placed = manifests.map { scopes.placed($0, in: settings.namespace) }
-                var submission = Submission(placed, settings)
-                var origins: [ObjectIdentity: Manifest.Origin] = [:]
-                for (index, manifest) in placed.enumerated() {
-                    if let earlier = origins.updateValue(manifest.origin, forKey: manifest.identity),
-                        earlier.file != manifest.origin.file
-                    {
-                        submission.warn(["replaces \"\(manifest.identity.name)\" of \(earlier.place)"], about: index)
-                    }
-                    submission.warn(manifest.duplicateIssues, about: index)
-                    guard let named, !["", named].contains(manifest.identity.namespace) else { continue }
-                    submission.reject(index, manifest.namespaceMismatch(named))
-                }
-                try await submission.sendAndReport(by: ApplyWriter(cluster: cluster, settings: settings).write)
-            }
+    func validate() throws {
+        if atomic, flags.prune {
+            throw ValidationError("--prune is not a part of an --atomic batch: remove one of them")
         }
+        if dryRun == .client, flags.serverSide == true {
+            throw ValidationError("--dry-run=client does not work with --server-side: use --dry-run=server")
+        }
+    }
+
+    func run() async throws { try await reporting(failingWith: .failure) { try await apply(isQuiet: false) } }
+
+    /// - Parameter isQuiet: Whether a summary on standard error replaces the output.
+    func apply(isQuiet: Bool) async throws {
+        try await flags.objects.connect(needsBulkService: atomic) { try await apply($0, isQuiet: isQuiet) }
+    }
+
+    private func apply(_ objects: PlacedObjects, isQuiet: Bool) async throws {
+        guard !objects.manifests.isEmpty else {
+            throw CommandError("no objects passed to apply: none matches --selector \(flags.objects.selector)")
+        }
+        let format: ResultFormat = output ?? .lines
+        var settings: WriteSettings = flags.settings(for: objects, dryRun: dryRun ?? DryRun.none)
+        settings.isAtomic = atomic
+        settings.fieldValidation = fieldValidation ?? .strict
+        settings.returnsObjects = format.textFormat != nil
+        let compares: Bool = format == .lines && !isQuiet
+        let application = try await Application(of: objects, applySet: flags.applyset, settings, compares: compares)
+        if !isQuiet {
+            try format.write(
+                lines: application.objects.map { object in
+                    let identity: ObjectIdentity = object.manifest.identity
+                    return (identity, "\(identity.reference) \(object.change.rawValue)\(settings.dryRun.note)")
+                })
+        }
+        try application.submission.report(withSummary: isQuiet)
+        var documents: [[[UInt8]]] = [application.objects.map { $0.after?.object ?? $0.manifest.bytes }]
+        guard let applySet = application.applySet else {
+            return try format.write(documents: documents, showsManagedFields: showManagedFields)
+        }
+        let pruned: Submission = try await prune(application.obsolete(), from: objects, settings.dryRun)
+        let gone: [Manifest] = pruned.accepted.map { pruned.manifests[$0.index] }
+        documents += gone.map { [$0.bytes] }
+        try format.write(lines: gone.map { ($0.identity, "\($0.identity.reference) pruned\(settings.dryRun.note)") })
+        try format.write(documents: documents, showsManagedFields: showManagedFields)
+        try pruned.report()
+        guard !settings.isDryRun else { return }
+        try await applySet.record(keepingFormer: false)
+        if wait { try await pruning.wait(for: pruned, in: objects.cluster) }
+    }
+
+    private func prune(_ manifests: [Manifest], from objects: PlacedObjects, _ dryRun: DryRun) async -> Submission {
+        var deletion: Deletion = pruning.deletion
+        deletion.ignoresMissing = true
+        deletion.checksUID = true
+        let settings = WriteSettings(namespace: objects.namespace, action: .delete(deletion), dryRun: dryRun)
+        var submission = Submission(manifests, settings)
+        await submission.send { try await objects.cluster.write($0, settings, receive: $1) }
+        return submission
     }
 }

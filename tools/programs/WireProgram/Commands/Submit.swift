@@ -21,13 +21,10 @@ struct Submit: AsyncParsableCommand {
         help: ArgumentHelp("Files, directories and archives; - for standard input.", valueName: "path"))
     var paths: [String]
     @OptionGroup var cluster: KubeconfigOptions
-    @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace. (default: the context's)")
+    @Option(
+        name: .shortAndLong,
+        help: "Namespace of the objects. An object that names another one is rejected. (default: the context's)")
     var namespace: String?
-    @Flag(help: "Use server-side apply, which also changes existing objects, and by default forces conflicts.")
-    var apply = false
-    @Flag(
-        help: "With --apply, reject an object that would change another manager's field, such as autoscaled replicas.")
-    var noForceConflicts: Bool = false
     @Flag(help: "Create all objects, or none if one is rejected. Needs the bulk service.")
     var atomic = false
     @Flag(help: "Have the server check the objects, and store nothing.")
@@ -40,20 +37,20 @@ struct Submit: AsyncParsableCommand {
             let manifests: [Manifest] = try await read()
             let kubeconfig = try await cluster.loaded()
             let settings = WriteSettings(
-                namespace: namespace ?? kubeconfig.namespace ?? "default", applies: apply, isAtomic: atomic,
-                isDryRun: dryRun, fieldValidation: fieldValidation, forcesConflicts: !noForceConflicts)
-            var submission = Submission(manifests, settings, isNamespaceNamed: namespace != nil)
+                namespace: namespace ?? kubeconfig.namespace ?? "default", action: .create, isAtomic: atomic,
+                dryRun: dryRun ? .server : .none, fieldValidation: fieldValidation)
+            var submission = Submission(loading: manifests, settings)
             try await Cluster.connect(to: kubeconfig) { cluster in
-                try await submission.sendAndReport { try await cluster.write($0, settings, receive: $1) }
+                if let namespace { submission.confine(to: namespace, try await Scopes(of: manifests, in: cluster)) }
+                await submission.send { try await cluster.write($0, settings, receive: $1) }
+                try submission.report(withSummary: true)
             }
         }
     }
 
     private func read() async throws -> [Manifest] {
         var list = ManifestList()
-        for path in paths {
-            if Kustomize.isKustomization(path) { try await list.render(path) } else { try await list.read(path) }
-        }
+        for path in paths { try await list.readOrRender(path) }
         return try list.all().map(\.forCreate)
     }
 }

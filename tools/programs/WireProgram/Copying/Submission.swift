@@ -9,28 +9,32 @@ import Wire
 struct Submission {
     private enum Result: Equatable {
         case unsent, written
-        /// The cluster has the object by itself.
-        case present
+        /// The cluster has the new object by itself, or lacks the one to delete.
+        case skipped
         /// A dry run cannot check it, since it has not stored what the object needs.
         case unchecked
         /// The message is empty for the other objects of a rejected atomic batch.
         case rejected(String)
         /// It may have been written.
         case unknown(String)
+
+        var isRejection: Bool { if case .rejected = self { true } else { false } }
     }
 
-    private var manifests: [Manifest]
+    let manifests: [Manifest]
     private let settings: WriteSettings
     private var results: [Result]
+    private var successes: [Int: WriteOutcome] = [:]
+    /// Why the sending has ended early.
+    private var interruption: (any Error)?
     private var warnings: [Int: [String]] = [:]
     /// The line of the first field that the server has rejected.
     private var faultLines: [Int: Int] = [:]
-    /// The namespaces and the qualified custom kinds that this submission has created.
+    /// The namespaces and the versions of custom kinds that this submission has created.
     private var newNamespaces: Set<String> = []
-    private var newKinds: Set<String> = []
+    private var newKinds: Set<ObjectIdentity> = []
     /// The objects of which an attempt may have taken effect.
     private var doubtful: Set<Int> = []
-    private var skipsStandardObjects: Bool = false
 
     /// A new definition is served after a moment, a busy server asks for a retry, and a server restarts. This is how long
     /// the objects are sent again while none of them gets its result.
@@ -42,81 +46,107 @@ struct Submission {
     init(_ manifests: [Manifest], _ settings: WriteSettings) {
         self.manifests = manifests
         self.settings = settings
-        results = manifests.map { manifest in
-            if manifest.isEncrypted { return .rejected(Manifest.encryptionProblem) }
-            guard manifest.bytes.count > Cluster.objectBytesMax else { return .unsent }
-            return .rejected(
-                "Request entity too large: the object has \(manifest.bytes.count) bytes, and the limit is "
-                    + "\(Cluster.objectBytesMax)")
-        }
+        results = manifests.map { Self.problem(of: $0, settings.action).map(Result.rejected) ?? .unsent }
     }
 
     /// Loads objects that may come from another cluster: repairs them, and skips what every cluster has.
-    ///
-    /// - Parameter isNamespaceNamed: Whether the user has named the namespace of the settings, so that an object of
-    ///   another one is an issue like a duplicate field.
-    init(_ manifests: [Manifest], _ settings: WriteSettings, isNamespaceNamed: Bool) {
+    init(loading manifests: [Manifest], _ settings: WriteSettings) {
         var manifests = manifests
         let repairs = ExportRepair.all(for: manifests)
         for repair in repairs { manifests[repair.index].bytes = Value.map(repair.object).json }
         self.init(manifests, settings)
-        skipsStandardObjects = true
         for repair in repairs { warnings[repair.index] = repair.warning.map { [$0] } }
-        for (index, manifest) in manifests.enumerated() where results[index] == .unsent {
-            let identity: ObjectIdentity = manifest.identity
-            var issues: [String] = manifest.duplicateIssues
-            if isNamespaceNamed, !identity.namespace.isEmpty, identity.namespace != settings.namespace,
-                Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
-            {
-                issues.append(manifest.namespaceMismatch(settings.namespace))
-            }
-            if !issues.isEmpty, settings.fieldValidation == .strict {
-                reject(index, issues.map(manifest.located).joined(separator: ", "))
-            } else if settings.fieldValidation == .warn {
-                warn(issues, about: index)
+        guard settings.fieldValidation != .ignore else { return }
+        for index in unsent { warn(manifests[index].duplicateIssues, about: index) }
+    }
+
+    private static func problem(of manifest: Manifest, _ action: Cluster.Write.Action) -> String? {
+        if action != .create {
+            // The request would otherwise be about a collection, or about another object.
+            guard !manifest.identity.name.isEmpty else { return "metadata.name is required, and must be a string" }
+            for name in [manifest.identity.namespace, manifest.identity.name]
+            where name == "." || name == ".." || name.contains("/") {
+                return "\"\(name)\" cannot be the name of an object or a namespace"
             }
         }
+        if case .delete = action { return nil }
+        if manifest.isEncrypted { return Manifest.encryptionProblem }
+        guard manifest.bytes.count > Cluster.objectBytesMax else { return nil }
+        return "Request entity too large: the object has \(manifest.bytes.count) bytes, and the limit is "
+            + "\(Cluster.objectBytesMax)"
     }
 
     mutating func reject(_ index: Int, _ message: String) { results[index] = .rejected(message) }
+
+    /// Rejects the objects of other namespaces than the one that the user has named.
+    mutating func confine(to namespace: String, _ scopes: Scopes) {
+        for index in unsent {
+            let identity: ObjectIdentity = manifests[index].identity
+            guard !["", namespace].contains(identity.namespace), scopes.isNamespaced(identity) != false else {
+                continue
+            }
+            reject(index, manifests[index].namespaceMismatch(namespace))
+        }
+    }
+
+    var unsent: [Int] { manifests.indices.filter { results[$0] == .unsent } }
 
     // MARK: Sending
 
     /// As ``Cluster/write(_:_:receive:)``.
     typealias Writer = ([Cluster.Write], _ receive: ([WriteOutcome]) -> Void) async throws -> Void
 
-    /// Also prints the messages and the summary.
-    ///
-    /// - Throws: `ExitCode.failure` if an object was rejected, or its outcome is unknown.
-    mutating func sendAndReport(by write: Writer) async throws {
-        do {
-            defer { for line in messages { LogOutput.writeLine(line) } }
-            try await send(by: write)
-        }
-        LogOutput.writeLine(summary)
-        if hasRejections || unknownCount > 0 { throw ExitCode.failure }
-    }
-
-    mutating func send(by write: Writer) async throws {
+    /// ``report(withSummary:)`` throws the error that has ended it, if any.
+    mutating func send(by write: Writer) async {
         guard !settings.isAtomic || !hasRejections else { return }
-        let unsent: [Int] = manifests.indices.filter { results[$0] == .unsent }
-        let stages = CreationOrder.stages(of: unsent, in: manifests, settings)
+        let unsent: [Int] = unsent
+        var stages: [[Int]] = CreationOrder.stages(of: unsent, in: manifests, settings)
+        if case .delete = settings.action { stages = stages.reversed().map { $0.reversed() } }
+        let order: [Int] = stages.flatMap { $0 }
         let progress = ProgressBar(total: unsent.count, unit: "objects")
         defer { progress.clear() }
         do {
-            for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages.flatMap(steps(of:)).flatMap(rounds(of:)) {
-                try await send(stage, by: write, progress)
+            for step in settings.isAtomic ? [order] : stages.flatMap(steps(of:)) where !step.isEmpty {
+                try await send(step, by: write, progress)
             }
+            if case .apply = settings.action { try await repeatRejected(among: order, by: write) }
         } catch let failure as CommandError where failure.status == .unavailable {
             let done: Int = unsent.count { results[$0] != .unsent }
             let unknown: Int = doubtful.count { results[$0] == .unsent }
             var text: String = done == 0 ? "\(failure)" : "after \(done) of \(unsent.count) objects: \(failure)"
             if unknown > 0 { text += "; \(unknown) objects without a result may have been written" }
-            throw CommandError(.unavailable, text)
-        }
+            interruption = CommandError(.unavailable, text)
+        } catch { interruption = error }
     }
 
-    /// Divides objects so that no other kind is sent together with a quota, a policy or a webhook configuration.
+    /// Gives the rejected objects one more attempt, one at a time, since what they need may have been written since.
+    private mutating func repeatRejected(among order: [Int], by write: Writer) async throws {
+        guard !settings.isAtomic, !settings.isDryRun, hasRejections, results.contains(.written) else { return }
+        // An earlier version of an object must not replace a later one.
+        let latest: Set<Int> = Set(Dictionary(order.map { (key(of: $0), $0) }) { max($0, $1) }.values)
+        let rejected: [Int] = order.filter { results[$0].isRejection && latest.contains($0) }
+        guard !rejected.isEmpty else { return }
+        let first: (results: [Result], lines: [Int: Int]) = (results, faultLines)
+        for index in rejected { results[index] = .unsent }
+        // A webhook that was sent last and does not run yet would hide the reason.
+        defer {
+            for index in rejected where results[index].isRejection || results[index] == .unsent {
+                results[index] = first.results[index]
+                faultLines[index] = first.lines[index]
+            }
+        }
+        try await send(rejected, mayOverlap: false, by: write, nil)
+    }
+
+    private func key(of index: Int) -> [String] {
+        var identity: ObjectIdentity = manifests[index].identity
+        let isNamespaced: Bool = Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
+        identity.namespace = isNamespaced ? settings.namespace(of: manifests[index]) : ""
+        return identity.key
+    }
+
+    /// Divides objects so that no retry overtakes a later version of its object, and so that no other kind is sent together
+    /// with a quota, a policy or a webhook configuration.
     private func steps(of indices: [Int]) -> [[Int]] {
         func rule(_ index: Int) -> String? {
             let identity: ObjectIdentity = manifests[index].identity
@@ -124,35 +154,22 @@ struct Submission {
             return isRule ? identity.kind : nil
         }
         var steps: [[Int]] = []
+        var keys: Set<[String]> = []
         for index in indices {
-            if steps.last?.last.map({ rule($0) == rule(index) }) != true { steps.append([]) }
+            let key: [String] = key(of: index)
+            if steps.last?.last.map({ rule($0) == rule(index) }) != true || keys.contains(key) {
+                steps.append([])
+                keys = []
+            }
+            if !manifests[index].identity.name.isEmpty { keys.insert(key) }
             steps[steps.count - 1].append(index)
         }
         return steps
     }
 
-    /// Divides objects so that each round has only one version of each. A retry then cannot overtake a later version.
-    private func rounds(of indices: [Int]) -> [[Int]] {
-        var rounds: [[Int]] = []
-        var counts: [[String]: Int] = [:]
-        for index in indices {
-            let identity: ObjectIdentity = manifests[index].identity
-            var round: Int = 0
-            if !identity.name.isEmpty {
-                let isNamespaced: Bool =
-                    Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
-                let namespace: String = settings.namespace(of: manifests[index])
-                let key: [String] = [identity.qualifiedKind, isNamespaced ? namespace : "", identity.name]
-                round = counts[key, default: 0]
-                counts[key] = round + 1
-            }
-            if round == rounds.count { rounds.append([]) }
-            rounds[round].append(index)
-        }
-        return rounds
-    }
-
-    private mutating func send(_ indices: [Int], by write: Writer, _ progress: ProgressBar) async throws {
+    private mutating func send(_ indices: [Int], mayOverlap: Bool = true, by write: Writer, _ progress: ProgressBar?)
+        async throws
+    {
         var waiting: [Int] = indices
         var pause: Duration = Self.firstPause
         var deadline: ContinuousClock.Instant?
@@ -163,7 +180,8 @@ struct Submission {
             var lost: LostConnection?
             let writes = waiting.map {
                 Cluster.Write(
-                    id: $0, manifest: manifests[$0], action: settings.action, isDoubtful: doubtful.contains($0))
+                    id: $0, manifest: manifests[$0], action: settings.action, isDoubtful: doubtful.contains($0),
+                    mayOverlap: mayOverlap)
             }
             do {
                 try await write(writes) { outcomes in
@@ -175,7 +193,7 @@ struct Submission {
                             asked = max(asked, .seconds(min(outcome.retryAfterSeconds, 60)))
                         } else {
                             record(outcome)
-                            progress.advance(by: 1)
+                            progress?.advance(by: 1)
                         }
                     }
                 }
@@ -207,7 +225,7 @@ struct Submission {
 
     private func isTemporary(_ outcome: WriteOutcome) -> Bool {
         guard !outcome.isSuccess else { return false }
-        let isOfNewKind: Bool = newKinds.contains(manifests[outcome.id].identity.qualifiedKind)
+        let isOfNewKind: Bool = newKinds.contains(manifests[outcome.id].identity.ofKind)
         // What an atomic batch or a dry run defines is not served.
         let isServedSoon: Bool = isOfNewKind && !settings.isAtomic && !settings.isDryRun
         return outcome.retryAfterSeconds > 0
@@ -222,17 +240,14 @@ struct Submission {
             faultLines[index] = manifest.faultLine(outcome)
             let last: Result = result(ofFailure: outcome)
             // No rejection proves that an earlier attempt had no effect: its object may be deleted by now.
-            results[index] = doubtful.contains(index) && last != .present ? .unknown(outcome.message) : last
+            results[index] = doubtful.contains(index) && last.isRejection ? .unknown(outcome.message) : last
             return
         }
         results[index] = .written
-        switch CreationOrder(of: manifest.identity) {
-        case .namespaces: newNamespaces.insert(manifest.identity.name)
-        case .definitions:
-            guard let spec = manifest.content?.map("spec") else { break }
-            newKinds.insert("\(spec.text("names", "kind")).\(spec.text("group"))")
-        default: break
-        }
+        if settings.returnsMetadata { successes[index] = outcome }
+        if case .delete = settings.action { return }
+        if CreationOrder(of: manifest.identity) == .namespaces { newNamespaces.insert(manifest.identity.name) }
+        if let definition = manifest.definition { newKinds.formUnion(definition.served) }
     }
 
     private mutating func result(ofFailure outcome: WriteOutcome) -> Result {
@@ -240,10 +255,14 @@ struct Submission {
         let advice = manifest.undeclaredField(outcome)?.suggestion.map { " (\($0))" } ?? ""
         let rejection = Result.rejected(outcome.message + advice)
         guard !settings.isAtomic else { return outcome.code == 424 ? .rejected("") : rejection }
+        if case .delete(let deletion) = settings.action, outcome.isMissing {
+            if doubtful.contains(outcome.id) { return .written }
+            if deletion.ignoresMissing { return .skipped }
+        }
         let namespace: String = settings.namespace(of: manifest)
         if settings.isDryRun, outcome.code == 404 {
             if outcome.lacksNamespace
-                ? newNamespaces.contains(namespace) : newKinds.contains(manifest.identity.qualifiedKind)
+                ? newNamespaces.contains(namespace) : newKinds.contains(manifest.identity.ofKind)
             {
                 return .unchecked
             }
@@ -254,17 +273,17 @@ struct Submission {
             outcome.message.contains("failed to allocate IP")
             && (manifest.identity.name == "kubernetes" || outcome.message.contains("already allocated"))
         let isTaken: Bool = outcome.reason == "AlreadyExists" || hasAddressInUse
-        guard skipsStandardObjects, isTaken, let object = manifest.content else { return rejection }
+        guard settings.action == .create, isTaken, let object = manifest.content else { return rejection }
         switch StandardObjects.match(object, in: namespace) {
         case nil: return rejection
-        case .unchanged: return .present
+        case .unchanged: return .skipped
         case .customized:
             warn(
                 [
                     "the cluster keeps its own \"\(manifest.identity.name)\": use `apply --field-manager export --force-conflicts` to change it"
                 ], about: outcome.id
             )
-            return .present
+            return .skipped
         }
     }
 
@@ -274,7 +293,25 @@ struct Submission {
 
     // MARK: Results
 
-    var hasRejections: Bool { results.contains { if case .rejected = $0 { true } else { false } } }
+    /// The objects that are written, or that a dry run cannot check, in the order of the files.
+    var accepted: [(index: Int, outcome: WriteOutcome?)] {
+        manifests.indices.filter { results[$0] == .written || results[$0] == .unchecked }.map { ($0, successes[$0]) }
+    }
+
+    var hasSucceeded: Bool { interruption == nil && !hasRejections && unknownCount == 0 }
+
+    /// Prints the warnings and the rejections.
+    ///
+    /// - Parameter withSummary: If false, the summary is printed only if an object has failed or is not checked.
+    /// - Throws: What has ended the sending, or `ExitCode.failure` if an object was rejected or its outcome is unknown.
+    func report(withSummary: Bool = false) throws {
+        for line in messages { LogOutput.writeLine(line) }
+        if let interruption { throw interruption }
+        if withSummary || !hasSucceeded || results.contains(.unchecked) { LogOutput.writeLine(summary) }
+        guard hasSucceeded else { throw ExitCode.failure }
+    }
+
+    var hasRejections: Bool { results.contains(where: \.isRejection) }
     var unknownCount: Int { results.count { if case .unknown = $0 { true } else { false } } }
 
     /// The warnings and the rejections, in the order of the files.
@@ -296,10 +333,20 @@ struct Submission {
 
     var summary: String {
         func count(_ result: Result) -> Int { results.count { $0 == result } }
-        var text = "\(count(.written)) of \(results.count) objects \(settings.applies ? "applied" : "created")"
+        let verb: String =
+            switch settings.action {
+            case .create: "created"
+            case .delete: "deleted"
+            case .apply, .patch, .read: "applied"
+            }
+        var text = "\(count(.written)) of \(results.count) objects \(verb)"
         if settings.isDryRun { text += " (dry run)" }
         if unknownCount > 0 { text += "; \(unknownCount) may have been written" }
-        if count(.present) > 0 { text += "; \(count(.present)) skipped, which every cluster has" }
+        if count(.skipped) > 0 {
+            text +=
+                "; \(count(.skipped)) "
+                + (settings.action == .create ? "skipped, which every cluster has" : "not found")
+        }
         if count(.unchecked) > 0 {
             text += "; \(count(.unchecked)) not checked, since a dry run does not create their namespace or definition"
             text += " (`validate` checks them)"

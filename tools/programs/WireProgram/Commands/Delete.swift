@@ -1,0 +1,86 @@
+import ArgumentParser
+import Manifests
+import Posix
+
+struct Delete: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        abstract: "Delete the objects of manifests from a cluster, as kubectl delete -f does.",
+        discussion: """
+            Reads what `apply` reads, and deletes the objects in the reverse order, so that \
+            CustomResourceDefinitions and namespaces go last. It then waits until they are gone.
+
+                martlet-wire delete -f manifests/
+                martlet-wire delete -k overlays/test --ignore-not-found --timeout 5m
+
+            -n names the namespace of the objects, and rejects those of another one. kubectl's other global flags \
+            work too, also before the command.
+            """)
+
+    @OptionGroup var objects: ObjectFlags
+    @Option(
+        defaultAsFlag: true, parsing: .next,
+        help: ArgumentHelp("Accept that an object does not exist. (default: only with -l)", valueName: "bool"))
+    var ignoreNotFound: Bool? = nil
+    @Option(
+        defaultAsFlag: true, parsing: .next,
+        help: ArgumentHelp("With false, do not wait for finalizers and for pods to stop.", valueName: "bool"))
+    var wait: Bool? = nil
+    @OptionGroup var flags: DeletionFlags
+    @Flag(help: "The same as --grace-period 1.")
+    var now: Bool = false
+    @Flag(help: "Remove pods at once, although their containers may still run.")
+    var force: Bool = false
+    @Option(
+        defaultAsFlag: DryRun.server, parsing: .next,
+        help: ArgumentHelp(
+            "With server, the server checks the requests and deletes nothing. With client, they are not sent.",
+            valueName: "mode"))
+    var dryRun: DryRun? = nil
+    @Option(name: .shortAndLong, help: ArgumentHelp("With name, print only the names.", valueName: "format"))
+    var output: String = ""
+
+    func validate() throws {
+        guard ["", "name"].contains(output) else { throw ValidationError("--output takes only name, not \(output)") }
+        if now, flags.gracePeriod != -1 { throw ValidationError("--now conflicts with --grace-period") }
+        if force, now || flags.gracePeriod > 0 {
+            throw ValidationError("--force conflicts with --now, and with a --grace-period above 0")
+        }
+    }
+
+    private var deletion: Deletion {
+        var deletion: Deletion = flags.deletion
+        deletion.ignoresMissing = ignoreNotFound ?? !objects.selector.isEmpty
+        // As in kubectl, only --force skips the kubelet's confirmation.
+        if now || flags.gracePeriod == 0 { deletion.gracePeriodSeconds = 1 }
+        if force { deletion.gracePeriodSeconds = 0 }
+        return deletion
+    }
+
+    func run() async throws {
+        try await reporting(failingWith: .failure) {
+            try await objects.connect(allowsNone: true) { try await delete($0) }
+        }
+    }
+
+    private func delete(_ placed: PlacedObjects) async throws {
+        guard !placed.manifests.isEmpty else {
+            return try OutputFile.write(Array("No resources found\n".utf8), to: "-")
+        }
+        if force { LogOutput.writeLine("warning: with --force, the containers of a deleted pod may continue to run") }
+        let settings = WriteSettings(
+            namespace: placed.namespace, action: .delete(deletion), dryRun: dryRun ?? DryRun.none)
+        var submission: Submission = placed.submission(settings)
+        await submission.send { try await placed.cluster.write($0, settings, receive: $1) }
+        let verb: String = force ? "force deleted" : "deleted"
+        try (output.isEmpty ? ResultFormat.lines : .name).write(
+            lines: submission.accepted.map { accepted in
+                let identity: ObjectIdentity = placed.manifests[accepted.index].identity
+                let place: String = identity.namespace.isEmpty ? "" : " from \(identity.namespace) namespace"
+                return (
+                    identity, "\(identity.lowercasedKind) \"\(identity.name)\" \(verb)\(place)\(settings.dryRun.note)"
+                )
+            })
+        try submission.report()
+        if wait != false, !settings.isDryRun { try await flags.wait(for: submission, in: placed.cluster) }
+    }
+}
