@@ -76,7 +76,7 @@ def test_each_client_of_the_bulk_benchmark_writes_its_jobs(tmp_path):
 
 def test_each_part_of_the_batch_benchmark_has_its_figures(tmp_path):
     figures = python("batch.py", "--martlet", (BIN / "martlet").absolute(), "--work", tmp_path, "--count=20", "--json")
-    assert len(figures) == 4
+    assert len(figures) == 6
 
 
 def test_equal_pods_of_a_trace_are_packed_to_the_lower_bound(tmp_path):

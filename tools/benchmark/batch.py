@@ -90,17 +90,20 @@ def submit(work: Path, objects: list[dict[str, Any]]) -> float:
 
 def pairs(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]:
     rng = random.Random(1)
-    rates = []
+    rates: dict[bool, list[float]] = {True: [], False: []}
     with contextlib.ExitStack() as stack:
         etcd = stack.enter_context(Etcd(asked.etcd, None, str(work / "etcd"))) if asked.on_etcd else None
         stack.enter_context(Server(str(asked.martlet), work, True, ["--etcd-servers", etcd.url] if etcd else []))
-        for first in range(0, PAIR_ROUNDS * count, count):
+        for turn, alternates in enumerate([True, False] * PAIR_ROUNDS):
             objects = []
-            for job in (jobs.job(number, rng) for number in range(first, first + count)):
+            for job in (jobs.job(turn * count + number, rng) for number in range(count)):
                 secret = {"metadata": job["metadata"], "stringData": {"token": f"{rng.getrandbits(128):x}"}}
                 objects += [{"apiVersion": "v1", "kind": "Secret"} | secret, job]
-            rates.append(count / submit(work, objects))
-    return {"pairs of a Secret and its Job per second": statistics.median(rates)}
+            rates[alternates].append(count / submit(work, objects if alternates else objects[::2] + objects[1::2]))
+    ratios = [paired / by_kind for paired, by_kind in zip(rates[True], rates[False], strict=True)]
+    return {"pairs of a Secret and its Job per second": statistics.median(rates[True]),
+            "the same with all Secrets first": statistics.median(rates[False]),
+            "the ratio of these rates": statistics.median(ratios)}
 
 
 def follow(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]:
