@@ -121,6 +121,13 @@ def git(directory, *words):
                    env={"PATH": os.environ["PATH"]})
 
 
+def initialize(root):
+    """Makes a repository a real one, with one commit."""
+    (root / ".git/HEAD").unlink()
+    for words in (["init", "-q"], ["add", "."], ["commit", "-qma"]):
+        git(root, *words)
+
+
 class Checkout(Repository):
     """A git repository with one commit. Its commands have their default settings."""
 
@@ -128,9 +135,7 @@ class Checkout(Repository):
 
     def __init__(self, home, files):
         super().__init__(home, files)
-        (self.root / ".git/HEAD").unlink()
-        for words in (["init", "-q"], ["add", "."], ["commit", "-qma"]):
-            git(self.root, *words)
+        initialize(self.root)
 
     def run(self, *words, path=f"{RENDERERS}:{os.environ['PATH']}", **options):
         return super().run(*words, path=path, **options)

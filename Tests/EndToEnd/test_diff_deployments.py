@@ -3,7 +3,6 @@
 import hashlib
 import json
 import os
-import subprocess
 
 import pytest
 
@@ -12,6 +11,7 @@ from repositories import (
     RENDERERS,
     Repository,
     chart,
+    initialize,
     manifest,
     needs_landlock,
     needs_renderers,
@@ -41,6 +41,7 @@ def test_changed_files_that_lead_to_no_object_are_named(tmp_path):
     old = {**chart("web", a=guarded % "a"), "gone.yaml": "a: 1", ".gitignore": "build/"}
     edits = {"gone.yaml": None, "web/templates/a.yaml": guarded % "b", ".martlet.yaml": "exclude: [mkdocs.yml]"}
     change = Change(tmp_path, old, dict.fromkeys(named + silent, "a: 2") | edits)
+    initialize(change.root)
     assert change.objects() == []
     assert change.uncompared() == sorted([*named, "gone.yaml", "web/templates/a.yaml"])
 
@@ -181,6 +182,7 @@ def test_a_dependency_has_the_version_of_its_lock(tmp_path):
             "shop/charts/web-1.0.0.tgz": archive(WEB_VERSIONS["1.0.0"]),
         }
         change = Change(tmp_path, old, {"shop/Chart.lock": dependency % "1.1.0"})
+        initialize(change.root)
         assert change.objects() == [] and "shop/Chart.yaml" in change.uncompared()
         assert change.objects("--allow-network") == [REMOVED_CLAIM]
     (change.root / "shop/charts/web-1.0.0.tgz").unlink()
@@ -190,21 +192,19 @@ def test_a_dependency_has_the_version_of_its_lock(tmp_path):
     assert found(change, "--allow-network") == ["shop/Chart.yaml:4 build-failed"]
 
 
-def test_a_changed_value_is_rendered_twice_and_the_checkout_is_locked(tmp_path):
+def test_only_the_changed_release_is_rendered_and_the_checkout_is_locked(tmp_path):
     applications = {
         f"apps/{name}.yaml": custom("Application", name, source={"repoURL": URL, "path": name}) for name in "ab"
     }
     change = Change(tmp_path, {**chart("a"), **chart("b"), **applications}, {})
-    (change.root / ".git/HEAD").unlink()
-    for words in (["init", "-q"], ["add", "."], ["-c", "user.name=a", "-c", "user.email=a@b.test", "commit", "-qma"]):
-        subprocess.run(["git", *words], cwd=change.root, check=True, env={"PATH": os.environ["PATH"]})
+    initialize(change.root)
     write(change.root, {"a/values.yaml": "port: 81"})
     probe = f"flock -n $TMPDIR/martlet-diff-* echo free >>{tmp_path}/calls || echo $? >>{tmp_path}/calls"
     write(tmp_path, {"bin/helm": f'#!/bin/sh\n{probe}\nexec {RENDERERS}/helm "$@"'})
     (tmp_path / "bin/helm").chmod(0o755)
     path = f"{tmp_path}/bin:{os.environ['PATH']}"
     done = change.run("--base", "HEAD", "--allow-plugins", program="martlet", command="diff", path=path)
-    assert "port=81" in done.stdout and (tmp_path / "calls").read_text().split() == ["1", "1"]
+    assert "port=81" in done.stdout and (tmp_path / "calls").read_text().split() == ["1", "1", "1"]
 
 
 def test_a_named_directory_includes_what_it_deploys(tmp_path):
@@ -299,3 +299,36 @@ def test_a_target_path_that_flux_treats_differently_is_not_rendered_as_deployed(
         "a/values.yaml": manifest("ConfigMap", "values", f"data: {{x: '{text}'}}"),
     }
     assert found(Repository(tmp_path, files)) == ([] if is_rendered else ["a/web.yaml:5 not-rendered?"])
+
+
+@pytest.mark.parametrize(
+    ("files", "line"),
+    [
+        ({"web/.hidden/b.yaml": service("b", "${PORT}")}, "web/.hidden/b.yaml:7 invalid-value"),
+        ({"web/b.yaml": service()}, "web/b.yaml:4 duplicate-object"),
+        (chart("web/db"), "cluster/web.yaml:5 not-rendered?"),
+        ({"web/live.yaml": "port: 81"}, "cluster/web.yaml:5 not-rendered?"),
+    ],
+)
+def test_flux_gets_every_yaml_file_below_its_path(tmp_path, files, line):
+    deployer = flux("web", "web", postBuild={"substitute": {"PORT": "80000"}})
+    repository = Repository(tmp_path, {"cluster/web.yaml": deployer, "web/a.yaml": service(), "web/.sops.yaml": "a: b"})
+    write(repository.root, files)
+    initialize(repository.root)
+    lines = repository.findings(".", path=f"{RENDERERS}:{os.environ['PATH']}")
+    assert line in lines and ".sops.yaml" not in str(repository.report)
+
+
+@pytest.mark.parametrize("generator", [{"clusters": {}}, {"list": {"elements": [{"a": "b"}]}}])
+def test_the_missing_path_of_an_application_set_is_an_error(tmp_path, generator):
+    template = {"metadata": {"name": "a"}, "spec": {"source": {"repoURL": URL, "path": "gone"}}}
+    files = {".git/config": f"url = {URL}", "a.yaml": custom("ApplicationSet", "a", generators=[generator], template=template)}
+    assert "a.yaml:5 missing-path" in found(Repository(tmp_path, files))
+
+
+def test_what_cannot_have_changed_is_not_listed(tmp_path):
+    old = {"a.yaml": service(), "broken.yaml": "a: [", "other.yaml": "a: 1", "ytt.yaml": "a: #@ a", "b/b.yaml": remote(URL, "1.0.0")}
+    edits = {"a.yaml": service(port=81), "other.yaml": "{a: 1} # text", "ytt.yaml": "a: #@ b"}
+    edits["b/b.yaml"] = old["b/b.yaml"].replace('{"source', '{"project": "a", "source')
+    lines = [line for line in Change(tmp_path, old, edits).diff().stdout.splitlines() if line.startswith("?")]
+    assert [line.split()[3] for line in lines] == ["./b/b.yaml:1:", "./ytt.yaml:1:"] and "both versions" in lines[0]

@@ -21,7 +21,12 @@ def found(home, files):
 
 
 @pytest.mark.parametrize(
-    "live", [flux("live", "web", sourceRef={"kind": "OCIRepository", "name": "a"}), application(targetRevision="v1")]
+    "live",
+    [
+        flux("live", "web", sourceRef={"kind": "OCIRepository", "name": "a"}),
+        flux("live", "web/${CLUSTER}"),
+        application(targetRevision="v1"),
+    ],
 )
 def test_a_deployment_that_gets_a_change_later_is_named(tmp_path, live):
     old = {
@@ -102,7 +107,7 @@ def test_a_hook_does_not_fail_a_post_renderer(tmp_path):
     patch = {"target": {"kind": "Service"}, "patch": "- {op: replace, path: /spec/ports/0/port, value: 80}"}
     files = chart("web", a=hook, b=service(port=80000))
     files["a.yaml"] = release(postRenderers=[{"kustomize": {"patches": [patch]}}])
-    assert found(tmp_path, files) == ["a.yaml:1 not-rendered?"]
+    assert found(tmp_path, files) == ["web/Chart.yaml:1 not-rendered?"]
 
 
 @pytest.mark.parametrize(

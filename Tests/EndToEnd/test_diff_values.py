@@ -1,11 +1,24 @@
 """martlet diff and martlet validate print values only if git has them in plain text, and never those of a Secret."""
 
 import json
+import os
 
 import pytest
 
 from changes import CLAIM, OWN_SOURCE, URL, archive, custom, deployment
-from repositories import Checkout, boat, chart, git, manifest, needs_landlock, needs_renderers, service, write
+from plane import BIN
+from repositories import (
+    Checkout,
+    Repository,
+    boat,
+    chart,
+    git,
+    manifest,
+    needs_landlock,
+    needs_renderers,
+    service,
+    write,
+)
 
 pytestmark = [needs_renderers, needs_landlock]
 
@@ -15,6 +28,7 @@ def copy(expression):
     return manifest("ConfigMap", "a", f"  labels: {{a: '_{expression}'}}\ndata: {{a: 'old {expression}'}}")
 
 
+FILTER = '[filter "crypt"]\nclean = tr A-Z N-ZA-M\nsmudge = tr A-Z N-ZA-M\n'
 FROM_VALUES = chart("web", "key: none", a=copy("{{ .Values.key }}"), claim=CLAIM)
 #: Each has the file that git must track, and the other files.
 ORIGINS = {
@@ -57,17 +71,23 @@ def outputs(checkout, *words):
     """Changes a field, and returns the outputs of both commands."""
     [file] = (path for path in checkout.root.rglob("a.yaml") if "'old " in path.read_text())
     file.write_text(file.read_text().replace("'old ", "'new "))
+    git(checkout.root, "add", file)
     earlier = words if "--previous" in words else ()
     return checkout.diff(*words), checkout.run(".", *earlier, "--no-fail-on-unchecked")
 
 
-@pytest.mark.parametrize("state", ["tracked", "ignored", "encrypted", "ignored in a worktree"])
+@pytest.mark.parametrize("state", ["tracked", "ignored", "encrypted", "ignored in a worktree", "written by a script"])
 @pytest.mark.parametrize("origin", ORIGINS)
 def test_values_are_printed_only_if_git_has_all_inputs(tmp_path, origin, state):
     private, files = ORIGINS[origin]
     [name] = private
-    rule = {"tracked": {}, "encrypted": {".gitattributes": f"/{name} filter=git-crypt"}}
+    rule = {
+        "tracked": {},
+        "encrypted": {".gitattributes": f"/{name} filter=crypt", ".git/config": FILTER},
+        "written by a script": {name: private[name].replace("PLANTED", "unset")},
+    }
     checkout = Checkout(tmp_path, files | private | rule.get(state, {".gitignore": f"/{name}\nprivate/"}))
+    write(checkout.root, private)
     words = ()
     if "worktree" in state:
         git(checkout.root, "worktree", "add", "-q", "../old")
@@ -78,7 +98,7 @@ def test_values_are_printed_only_if_git_has_all_inputs(tmp_path, origin, state):
     assert "data.a" in diff.stdout and "metadata.labels" in validate.stdout and "--previous" not in validate.stderr
     for done in (diff, validate):
         assert ("PLANTED" in done.stdout + done.stderr) == (state == "tracked")
-        assert (f"git does not track {name}" in done.stderr) == (state != "tracked")
+        assert (f"git does not have the content of {name}" in done.stderr) == (state != "tracked")
     assert "PLANTED" in checkout.diff(*words, "--show-values").stdout
 
 
@@ -96,6 +116,43 @@ def test_plain_files_are_hidden_one_by_one(tmp_path):
         assert "SHOWN" in done.stdout and "PLANTED" not in done.stdout
     assert "PLANTED" not in checkout.run("-", stdin=copy("PLANTED")).stdout
     assert "PLANTED" in checkout.run("-", "--show-values", stdin=copy("PLANTED")).stdout
+
+
+@pytest.mark.parametrize("hash_name", ["sha1", "sha256"])
+def test_an_edit_is_printed_once_it_is_staged(tmp_path, hash_name):
+    repository = Repository(tmp_path, {".gitattributes": "* text eol=crlf", "a.yaml": copy("SHOWN").replace("\n", "\r\n")})
+    (repository.root / ".git/HEAD").unlink()
+    git(repository.root, "init", "-q", f"--object-format={hash_name}")
+    repository.flags = {}
+    done = repository.run(".", path=os.environ["PATH"])
+    assert "SHOWN" not in done.stdout and "`git add`" in done.stderr and "--show-values" in done.stderr
+    git(repository.root, "add", ".")
+    assert "SHOWN" in repository.run(".", path=os.environ["PATH"]).stdout
+
+
+def test_a_hook_sees_what_will_be_committed(tmp_path):
+    checkout = Checkout(tmp_path, {"a.yaml": service()})
+    hook = f"#!/bin/sh\n{BIN}/martlet-wire validate --changed a.yaml > {tmp_path}/output\nexit 0"
+    write(checkout.root, {"a.yaml": copy("SHOWN"), ".git/hooks/pre-commit": hook})
+    (checkout.root / ".git/hooks/pre-commit").chmod(0o755)
+    git(checkout.root, "commit", "--all", "-qma")
+    assert "SHOWN" in (tmp_path / "output").read_text()
+
+
+def test_validate_runs_nothing_that_a_repository_configures(tmp_path):
+    checkout = Checkout(tmp_path, {".gitattributes": "* filter=a", "a.yaml": service()})
+    for key in ("core.fsmonitor", "filter.a.clean", "filter.a.smudge"):
+        git(checkout.root, "config", key, f"touch {tmp_path}/ran #")
+    write(checkout.root, {"a.yaml": service(port=-1), "sub/b.yaml": service()})
+    assert checkout.run(".", "sub").returncode == 1 and not (tmp_path / "ran").exists()
+
+
+def test_a_token_that_a_script_has_written_into_a_remote_base_is_hidden(tmp_path):
+    listing = "resources: [a.yaml, 'https://example.invalid/a.yaml?token=%s']"
+    checkout = Checkout(tmp_path, {"kustomization.yaml": listing % "unset", "a.yaml": service()})
+    write(checkout.root, {"kustomization.yaml": listing % "PLANTED"})
+    for done in (checkout.diff(), checkout.run(".")):
+        assert "--allow-network" in done.stdout and "PLANTED" not in done.stdout + done.stderr
 
 
 def test_an_untracked_earlier_version_is_hidden(tmp_path):
@@ -135,6 +192,7 @@ def test_downloads_and_unused_files_hide_nothing(tmp_path):
     }
     checkout = Checkout(tmp_path, files)
     write(checkout.root, {"shop/values.yaml": "web: {port: 82}", "other/values.yaml": "port: 83"})
+    git(checkout.root, "add", ".")
     done = checkout.diff()
     assert "0 added, 2 changed, 0 removed" in done.stderr and "hidden" not in done.stdout + done.stderr
 
@@ -143,6 +201,7 @@ def test_a_word_that_a_secret_has_too_is_shown(tmp_path):
     secret = manifest("Secret", "a", "stringData: {user: postgres, password: PLANTED%d}")
     checkout = Checkout(tmp_path, {"a.yaml": secret % 1, "b.yaml": deployment("{name: a, image: 'postgres:16'}")})
     write(checkout.root, {"a.yaml": secret % 2, "b.yaml": deployment("{name: a, image: 'postgres:17'}")})
+    git(checkout.root, "add", ".")
     output = checkout.diff().stdout
     assert "postgres:17" in output and "data.password: (hidden)" in output and "PLANTED" not in output
 

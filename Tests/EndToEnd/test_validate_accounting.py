@@ -16,23 +16,40 @@ def test_each_values_file_of_a_chart_is_a_release(tmp_path, name):
     write(checkout.root, {f"web/{name}": "port: 80000"})
     for words in (["."], ["--changed", f"web/{name}"]):
         assert checkout.findings(*words) == ["web/templates/service.yaml:7 invalid-value"]
-    done = checkout.diff()
+    done = checkout.diff("--show-values")
     assert "80000" in done.stdout and "not compared" not in done.stdout
 
 
-@pytest.mark.parametrize("name", ["live/values.yaml", "envs/live.yaml"])
-def test_values_that_no_release_uses_are_not_checked(tmp_path, name):
-    checkout = Checkout(tmp_path, {**chart("web"), name: "port: 81"})
+@pytest.mark.parametrize("text", ["port: 81", "other: 1", "{other: 1}"])
+@pytest.mark.parametrize("name", ["live/values.yaml", "envs/live.yaml", ".live.yaml", "apps/renovate.yaml"])
+def test_values_that_no_release_uses_are_not_checked(tmp_path, name, text):
+    checkout = Checkout(tmp_path, {**chart("web"), name: text})
     assert checkout.findings(".") == checkout.findings("--changed", name) == [f"{name}:1 unchecked-file"]
     write(checkout.root, {".martlet.yaml": f"charts: [{{path: web, values: {name}}}]"})
     assert checkout.findings(".") == []
 
 
+def test_a_yaml_file_is_skipped_only_if_it_cannot_have_values_or_objects(tmp_path):
+    skipped = {"list.yaml": "- a: b", "empty.yaml": "# a", ".github/labeler.yml": "a: b", "compose.yaml": "a: b"}
+    checkout = Checkout(tmp_path, {"a.yaml": service(), "live.yaml": "a: b", **skipped})
+    assert checkout.findings(".") == ["live.yaml:1 unchecked-file"]
+    write(checkout.root, {**chart("web"), "web/files/a.yaml": service(), ".martlet.yaml": "exclude: [live.yaml]"})
+    assert checkout.findings(".") == ["web/files/a.yaml:1 unchecked-file"]
+
+
+def test_defaults_that_are_invalid_alone_are_not_checked(tmp_path):
+    checkout = Checkout(tmp_path, {**chart("web", "a: 1"), "web/values-live.yaml": "port: 81"})
+    assert checkout.run(".").returncode == 1 and checkout.run(".", "--no-fail-on-unchecked").returncode == 0
+    write(checkout.root, {".martlet.yaml": "charts: [{path: web, values: web/values-live.yaml}]"})
+    assert checkout.findings(".") == []
+
+
 @pytest.mark.parametrize("port", ["{{ .Values.port }}", '{{ required "set it" .Values.port }}'])
-def test_a_layer_of_values_is_not_checked_and_defaults_may_have_gaps(tmp_path, port):
+def test_a_layer_of_values_is_not_checked(tmp_path, port):
     files = chart("web", "a: 1", service=service(port=port))
     checkout = Checkout(tmp_path, {**files, "web/values-live.yaml": "port: 81"})
-    assert checkout.run(".").returncode == 0
+    # Defaults that do not render cannot be installed.
+    assert (checkout.run(".").returncode == 0) == ("required" in port)
     write(checkout.root, {"web/values-large.yaml": "a: 2"})
     git(checkout.root, "add", ".")
     assert len([line for line in checkout.findings(".") if not line.endswith("?")]) == 1
@@ -129,10 +146,9 @@ def test_values_are_found_with_few_known_keys(tmp_path, name, text, rule):
     assert rule in [line.split()[1] for line in Checkout(tmp_path, {**files, name: text}).findings(".")]
 
 
-@pytest.mark.parametrize("step", ["edited", "staged", "committed"])
-@pytest.mark.parametrize("ciphertext", ["ENC[AES256_GCM,data:abc=,iv:a,tag:b,type:str]", "$ANSIBLE_VAULT;1.1;AES256"])
+@pytest.mark.parametrize("ciphertext", ["ENC[AES256_GCM,data:abc=,iv:a,tag:b,type:str]", "any-other-format"])
 @pytest.mark.parametrize("kind", ["plain", "chart", "kustomization"])
-def test_what_is_decrypted_in_place_is_hidden(tmp_path, kind, ciphertext, step):
+def test_what_is_decrypted_in_place_is_hidden(tmp_path, kind, ciphertext):
     def files(value):
         def text(affinity):
             return service() + f"\n  sessionAffinity: {affinity}"
@@ -143,14 +159,6 @@ def test_what_is_decrypted_in_place_is_hidden(tmp_path, kind, ciphertext, step):
         return {"web.yaml": text(value), **listing}
 
     checkout = Checkout(tmp_path, files(ciphertext))
-    git(checkout.root, "tag", "base")
     write(checkout.root, files("hunter2"))
-    if step != "edited":
-        git(checkout.root, "add", ".")
-    if step == "committed":
-        git(checkout.root, "commit", "-qma")
-    runs = [checkout.run("--base", "base", program="martlet", command="diff")]
-    if step != "committed":
-        runs.append(checkout.run("."))
-    for done in runs:
+    for done in (checkout.diff(), checkout.run(".")):
         assert "(hidden)" in done.stdout and "hunter2" not in done.stdout + done.stderr

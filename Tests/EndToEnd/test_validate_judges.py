@@ -7,6 +7,7 @@ import subprocess
 import pytest
 import yaml
 
+from changes import flux
 from repositories import RENDERERS, Repository, chart, manifest, needs_renderers, service, write
 from seeds import are_all, seeds
 
@@ -162,8 +163,8 @@ def test_an_incomplete_resource_is_named(tmp_path):
 @pytest.mark.parametrize(
     "other, is_allowed",
     [
-        (manifest("Kustomization", "a", "spec: {path: ./web}", "kustomize.toolkit.fluxcd.io/v1"), True),
-        (manifest("Kustomization", "a", "spec: {path: ./cluster}", "kustomize.toolkit.fluxcd.io/v1"), False),
+        (flux("a", "./web"), True),
+        (flux("a", "./cluster"), False),
         (
             manifest(
                 "ConfigMap", "argocd-cm", "data: {kustomize.buildOptions: --load-restrictor LoadRestrictionsNone}"

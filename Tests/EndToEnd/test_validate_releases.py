@@ -120,6 +120,9 @@ def test_rendered_applications_deploy_charts_for_each_environment(tmp_path):
             **{f"root/values-{name}.yaml": f"name: {name}" for name in ("live", "test")},
         },
     )
+    # The defaults name values-.yaml.
+    assert found(repository, ".") == [PORT, *(f"root/templates/{name}.yaml:10 missing-path" for name in ("own", "web"))]
+    write(repository.root, {".martlet.yaml": "charts: [{path: root, values: root/values-*.yaml}]"})
     assert found(repository, ".") == [PORT]
     assert errors(repository)[0]["unit"].endswith("as Application web of ./root with ./root/values-test.yaml")
     assert found(repository, "--changed", "charts/web/values-live.yaml", "root/values-live.yaml") == []
@@ -237,13 +240,9 @@ def test_a_changed_file_that_leads_to_no_object_is_named(tmp_path):
     assert repository.run("--changed", "live/values.yaml", "--fail-on-unchecked").returncode == 1
 
 
-def test_the_responses_in_tests_are_skipped(tmp_path):
-    response = service(port=80000).replace("  name: web", "  name: web\n  uid: 1a")
-    files = {"tests/data/a.yaml": response, "tests/data/b.yaml": service("b", 80000), "live/a.yaml": response}
-    assert found(Repository(tmp_path, files), ".") == [
-        "live/a.yaml:8 invalid-value",
-        "tests/data/b.yaml:7 invalid-value",
-    ]
+def test_an_exported_object_is_checked_in_any_directory(tmp_path):
+    exported = service(port=80000).replace("  name: web", "  name: web\n  uid: 1a")
+    assert found(Repository(tmp_path, {"tests/a.yaml": exported}), ".") == ["tests/a.yaml:8 invalid-value"]
 
 
 def test_patterns_of_values_files_are_expanded_in_order(tmp_path):

@@ -69,10 +69,7 @@ def test_findings_are_reported_once_at_their_source(tmp_path, renderer, is_windo
     assert Repository(tmp_path, files).findings(".", path=path) == [
         "base/service.yaml:16 invalid-value",
         "live/more.yaml:6 invalid-value",
-        "live/unused.yaml:1 unlisted-file?",
-        "live/unused.yaml:5 invalid-value",
-        "live/unused.yaml:5 required-value",
-        "live/unused.yaml:5 required-value",
+        "live/unused.yaml:1 unchecked-file?",
         "test/kustomization.yaml:5 unknown-field",
     ]
 
@@ -345,17 +342,18 @@ def test_the_hook_follows_the_links_of_a_chart(tmp_path):
 
 def test_the_hook_knows_what_other_units_render(tmp_path):
     flux = "kustomize.toolkit.fluxcd.io/v1"
+    spec = {"sourceRef": {"kind": "OCIRepository", "name": "a"}, "path": "apps"}
     patch = manifest("Kustomization", "apps", f"spec: {json.dumps({'patches': [{'patch': service()}]})}", flux)
     repository = Repository(
         tmp_path,
         {
             "apps/web.yaml": manifest("Service", "web", "spec: {}"),
             "cluster/kustomization.yaml": json.dumps({"resources": ["sync.yaml"], "patches": [{"patch": patch}]}),
-            "cluster/sync.yaml": manifest("Kustomization", "apps", "spec: {}", flux),
+            "cluster/sync.yaml": manifest("Kustomization", "apps", f"spec: {json.dumps(spec)}", flux),
         },
     )
-    assert repository.findings(".") == ["apps/web.yaml:1 not-rendered?", "cluster/sync.yaml:2 missing-schema?"]
-    assert repository.findings("--changed", "apps/web.yaml") == ["apps/web.yaml:1 not-rendered?"]
+    for words in (["."], ["--changed", "apps/web.yaml"]):
+        assert [line for line in repository.findings(*words) if "apps/" in line] == ["apps/web.yaml:5 required-value?"]
 
 
 def test_the_documents_that_kustomize_drops_from_utf_16_are_checked(tmp_path):

@@ -7,7 +7,7 @@ import os
 import pytest
 
 from kubectl import Kubectl
-from repositories import Repository, boat, boat_definition, boat_schema, manifest, service, serving, write
+from repositories import Repository, boat, boat_definition, boat_schema, git, manifest, service, serving, write
 
 ENCRYPTED = '"ENC[AES256_GCM,data:AAAA,iv:AAAA,tag:AAAA,type:str]"'
 POD = manifest("Pod", "p", "  namespace: shop\nspec:\n  hostPID: true\n  containers: [{name: a, image: a}]")
@@ -44,16 +44,19 @@ def test_other_files_are_skipped_and_mistakes_are_not(tmp_path):
             "kustomization.yaml": manifest("Kustomization", "Flux_", "spec: {}", "kustomize.toolkit.fluxcd.io/v1"),
         },
     )
-    assert repository.findings(".") == [
+    (repository.root / ".git/HEAD").unlink()
+    git(repository.root, "init", "-q")
+    assert repository.findings(".", path=os.environ["PATH"]) == [
         "group.yaml:1 unknown-kind",
         "key.yaml:2 not-a-manifest",
         "kustomization.yaml:2 missing-schema?",
         "kustomization.yaml:4 invalid-value",
+        "other.yaml:1 unchecked-file?",
         "other.yaml:2 syntax?",
         "rule.yaml:7 syntax",
         "template.yaml:4 not-rendered?",
         "values.yaml:1 unchecked-file?",
-        "ytt.yaml:2 not-rendered?",
+        "ytt.yaml:1 unchecked-file?",
     ]
 
 
@@ -118,20 +121,22 @@ spec:
 
 def test_a_patch_of_flux_may_set_a_required_field(tmp_path):
     patch = {"target": {"kind": "Service", "name": "a"}, "patch": service("_")}
+    spec = {"sourceRef": {"kind": "OCIRepository", "name": "a"}, "path": "apps", "patches": [patch]}
     repository = Repository(
         tmp_path,
         {
-            "flux.yaml": manifest(
-                "Kustomization", "all", f"spec: {json.dumps({'patches': [patch]})}", "kustomize.toolkit.fluxcd.io/v1"
-            ),
+            "flux.yaml": manifest("Kustomization", "all", f"spec: {json.dumps(spec)}", "kustomize.toolkit.fluxcd.io/v1"),
             "apps/a.yaml": manifest("Service", "a", "spec: {}"),
-            "apps/b.yaml": manifest("Service", "b", "spec: {}"),
+            "apps/b.yaml": manifest("ConfigMap", "B"),
+            "other/a.yaml": manifest("Service", "a", "spec: {}"),
         },
     )
     assert repository.findings(".") == [
-        "apps/a.yaml:1 not-rendered?",
-        "apps/b.yaml:5 required-value",
+        "apps/a.yaml:5 required-value?",
+        "apps/b.yaml:4 invalid-value",
         "flux.yaml:2 missing-schema?",
+        "flux.yaml:5 not-rendered?",
+        "other/a.yaml:5 required-value",
     ]
 
 

@@ -95,18 +95,37 @@ def test_the_update_of_an_included_overlay_is_checked(tmp_path):
 @pytest.mark.parametrize(
     ("name", "spec", "found", "status"),
     [
-        ("web", "{}", "required-value", 1),
-        ("patch", "{}", "not-rendered", 1),
-        ("web", "{$patch: replace}", "unlisted-file?", 0),
+        ("other/patch.yaml", "{}", "required-value", 1),
+        ("app/web2.yaml", "{}", "unchecked-file", 1),
+        ("app/more/web.yaml", "{}", "unchecked-file", 1),
+        ("other/web.yaml", "{$patch: replace}", "unlisted-file?", 0),
     ],
 )
-def test_only_a_certain_patch_is_excused(tmp_path, name, spec, found, status):
-    files = {"kustomization.yaml": "resources: [web.yaml]", "web.yaml": service()}
-    checkout = Checkout(tmp_path, {**files, f"other/{name}.yaml": manifest("Service", "other", f"spec: {spec}")})
+def test_an_incomplete_file_below_a_kustomization_is_not_checked(tmp_path, name, spec, found, status):
+    files = {"app/kustomization.yaml": "resources: [web.yaml]", "app/web.yaml": service()}
+    names = "ab" if found == "unchecked-file" else "a"
+    checkout = Checkout(tmp_path, {**files, name: "---\n".join(manifest("Service", one, f"spec: {spec}") for one in names)})
     assert [line.split()[1] for line in checkout.findings(".")] == [found]
     done = checkout.run(".")
     assert done.returncode == status
     assert ("unused patches and components: 1" in done.stderr) == (status == 0)
+
+
+def test_a_base_that_is_invalid_alone_is_not_checked_until_it_is_excluded(tmp_path):
+    files = {
+        "base/kustomization.yaml": "resources: [web.yaml]",
+        "base/web.yaml": deployment("{name: web}"),
+        "live/kustomization.yaml": "resources: [../base]\npatches: [{path: image.yaml}]",
+        "live/image.yaml": deployment(),
+    }
+    checkout = Checkout(tmp_path, files)
+    done = checkout.run(".")
+    assert done.returncode == 1 and "exclude ./base/kustomization.yaml" in done.stderr
+    assert checkout.run(".", "--no-fail-on-unchecked").returncode == 0
+    write(checkout.root, {".martlet.yaml": "exclude: [base/kustomization.yaml]"})
+    assert checkout.findings(".") == []
+    write(checkout.root, {"base/web.yaml": deployment("{name: web}", "minReadySeconds: -1")})
+    assert checkout.findings(".") == ["base/web.yaml:10 invalid-value"]
 
 
 def test_an_included_overlay_must_be_complete(tmp_path):

@@ -17,7 +17,7 @@ func feedManifests(_ input: [UInt8]) {
     }
 }
 
-/// A dump or an archive for `advise` and `dev --from`, and the files of git that the search of a directory reads.
+/// A dump or an archive for `advise` and `dev --from`, and a file of patterns.
 func feedDump(_ input: [UInt8]) {
     var dump = ClusterDump(kinds: nil)
     var files = ObjectFiles(for: .dump)
@@ -27,6 +27,5 @@ func feedDump(_ input: [UInt8]) {
     do { try dump.add(input, of: InputFile("pods.json", isNamed: false)) } catch {
         promise(false, "one file of a bundle ends the run: \(input)")
     }
-    _ = GitIndex.paths(in: input, hashBytes: 20)
     for pattern in IgnorePattern.all(in: input) { _ = pattern.matches(["a", "b.yaml"], isDirectory: false) }
 }

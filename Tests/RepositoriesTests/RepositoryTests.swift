@@ -58,8 +58,7 @@ private final class Example {
     }
 
     func layout() throws -> Layout {
-        var reader = ObjectFiles()
-        return try Layout([root.description], without: [], reader: &reader, options)
+        try Layout([root.description], without: [], options)
     }
 }
 

@@ -55,7 +55,7 @@ package enum Rule: String, CaseIterable, Sendable {
         case .missingPath: "A kustomization, or an object of Flux or Argo CD, names a path that does not exist"
         case .unlistedFile: "A manifest or a directory is not listed in its kustomization"
         case .outsideFile: "A kustomization names a file outside its directory"
-        case .uncheckedFile: "A values file or a changed file leads to no checked object"
+        case .uncheckedFile: "A file leads to no checked object"
         case .placeholder: "A value is invalid, but looks like a placeholder"
         case .unsetVariable: "A variable of Flux has neither a value nor a default"
         case .unknownKind: "The kind or its API version does not exist"

@@ -29,6 +29,21 @@ extension Value {
         default: nil
         }
     }
+
+    /// Returns the value with each key and each string replaced.
+    func replacingStrings(_ replace: (_ text: String, _ isKey: Bool) -> Value) -> Value {
+        switch self {
+        case .string(let text): return replace(text, false)
+        case .list(let list): return .list(list.map { $0.replacingStrings(replace) })
+        case .map(let map):
+            var result = ValueMap()
+            for entry in map.entries {
+                result[replace(entry.key, true).asString ?? entry.key] = entry.value.replacingStrings(replace)
+            }
+            return .map(result)
+        default: return self
+        }
+    }
 }
 
 extension ValueMap {

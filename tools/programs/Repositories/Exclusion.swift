@@ -23,31 +23,20 @@ struct Exclusion: Sendable {
     }
 
     /// As in git, the last pattern that matches a file or a directory decides, and a directory includes its content.
-    func covers(_ path: Path, isDirectory: Bool = false) -> Bool {
+    private func covers(_ path: Path) -> Bool {
         let parts: ArraySlice<String> = path.components.dropFirst(root.components.count)
         return parts.indices.contains { index in
-            paths.last { $0.matches(parts[...index], isDirectory: isDirectory || index + 1 < parts.endIndex) }?
+            paths.last { $0.matches(parts[...index], isDirectory: index + 1 < parts.endIndex) }?
                 .isNegated == false
         }
     }
 }
 
 extension Exclusion {
-    /// Reads a file such as `.gitignore`. Returns nil if it has no patterns that can be read.
+    /// Reads a file such as `.sourceignore`. Returns nil if it has no patterns that can be read.
     init?(patternsIn file: Path, _ permissions: Permissions) {
         guard file.isFile, permissions.permitsReading(file), let bytes = try? file.read() else { return nil }
         self.init(root: file.parent, paths: IgnorePattern.all(in: bytes))
         if paths.isEmpty { return nil }
-    }
-}
-
-extension Exclusion {
-    /// Whether a `.gitignore` above a path has a pattern for it.
-    static func gitIgnores(_ path: Path, _ permissions: Permissions) -> Bool {
-        let isDirectory: Bool = path.isDirectory && !path.isLink
-        return path.parent.lineage.contains { directory in
-            Exclusion(patternsIn: directory.appending(".gitignore"), permissions)?
-                .covers(path, isDirectory: isDirectory) == true
-        }
     }
 }

@@ -5,7 +5,7 @@ import Wire
 /// A path that is absolute and has no `.` or `..`. Paths are equal if their bytes are.
 ///
 /// It keeps its components and its text, since paths are compared far more often than they are made.
-struct Path: Hashable, Sendable, CustomStringConvertible {
+struct Path: Hashable, Comparable, Sendable, CustomStringConvertible {
     static let root: Path = Path(components: [])
 
     let components: [String]
@@ -20,6 +20,7 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     init(resolving text: String) { self = Self.root.appending(Files.absolute(Files.resolved(text))) }
 
     static func == (a: Path, b: Path) -> Bool { a.description == b.description }
+    static func < (a: Path, b: Path) -> Bool { a.description < b.description }
 
     func hash(into hasher: inout Hasher) { hasher.combine(description) }
 
@@ -78,6 +79,9 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
         var start = [UInt8](repeating: 0, count: magic.count)
         return unsafe Glibc.read(file, &start, magic.count) == magic.count && start == magic
     }
+
+    /// Whether the path is missing, and near a changed one. A hook gets only the new name of what has moved.
+    func mayHaveMoved(toOneOf changed: [Path]) -> Bool { !exists && changed.contains(where: nearestExisting.contains) }
 
     /// An absolute path replaces this one.
     func appending(_ text: String) -> Path {

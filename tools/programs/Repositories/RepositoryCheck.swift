@@ -27,7 +27,7 @@ package struct RepositoryCheck {
         /// Whether all units that can affect the checked ones are rendered.
         var confirmsFindings = false
         var environment: [String: String] = ProcessInfo.processInfo.environment
-        let chartCache = ChartCache(environment: ProcessInfo.processInfo.environment)
+        let chartCache = ChartCache()
 
         package init() {}
 
@@ -44,8 +44,6 @@ package struct RepositoryCheck {
     let validator: Validator
     private let definitions: Definitions
     private let setup: SharedSetup
-    private var fragments: Fragments
-    private let patches: ControllerPatches
     private var results: Results
 
     /// - Throws: ``RepositoryError``, ``InputError``.
@@ -74,12 +72,9 @@ package struct RepositoryCheck {
         var repository = try await Repository(paths, without: others, options)
         let previous: PreviousVersions? = try await previousVersions(of: repository, at: paths, options)
         let results: Results = try await check(repository, previous, sources, options)
-        guard let changed = options.changedPaths else { return results }
         // Rendering the other units is slow, so it is done only to confirm findings as a whole run would have them.
-        let moved: [Path] = repository.graph.dangling(.deployment, near: changed)
         let isPartial: Bool = repository.units.contains { $0.needsRendering && !$0.isSelected }
-        guard !moved.isEmpty || isPartial && results.mayDependOnOtherUnits else { return results }
-        options.changed = (changed + moved).map(\.description)
+        guard options.changedPaths != nil, isPartial, results.mayDependOnOtherUnits else { return results }
         options.confirmsFindings = true
         repository = try await Repository(paths, without: others, options)
         return try await check(repository, previous, sources, options)
@@ -107,10 +102,7 @@ package struct RepositoryCheck {
     private static func check(
         _ repository: Repository, _ previous: PreviousVersions?, _ sources: [SchemaSource], _ options: Options
     ) async throws -> Results {
-        try await using(repository, previous, sources, options) { check in
-            try await check.checkUnits()
-            return check.results
-        }
+        try await using(repository, previous, sources, options) { try await $0.checkUnits() }
     }
 
     /// Calls `body` with a check, whose temporary directory exists for that long.
@@ -125,7 +117,6 @@ package struct RepositoryCheck {
                 options: options, repository: repository, previous: previous, validator: validator,
                 definitions: Definitions(units, sources: sources, validator: validator),
                 setup: SharedSetup(units, named: repository.names.directories),
-                fragments: Fragments(repository), patches: ControllerPatches(units),
                 results: Results(of: repository, options.settings))
             let outcome: Outcome
             do { outcome = try await body(&check) } catch {
@@ -164,17 +155,13 @@ package struct RepositoryCheck {
         return PreviousVersions(previous, of: current, trees, namespace: options.validation.namespace)
     }
 
-    private mutating func checkUnits() async throws {
+    private mutating func checkUnits() async throws -> Results {
         let progress = ProgressBar(total: repository.units.count(where: \.isSelected), unit: "units checked")
         defer { progress.clear() }
         let changed: [Path]? = options.changedPaths
         for (index, unit) in repository.units.enumerated() where unit.isSelected {
             let objects: [Verdict] = try await verdicts(for: unit, at: index).compactMap(\.self)
-            let notes: [Verdict] = self.notes(of: unit).map { note in
-                let isLast: Bool = note.findings == unit.notes.last?.findings
-                let quotesTool: Bool = note.findings.contains { $0.rule == .buildFailed } || unit.quotesTool && isLast
-                return results.hiding(note, for: quotesTool ? unit.privacy : nil)
-            }
+            let notes: [Verdict] = self.notes(of: unit).map { results.hiding($0, for: unit.privacy) }
             for verdict in unit.isIncluded ? objects.compactMap({ ownErrors(in: $0, of: unit) }) : notes + objects {
                 if let changed, !unit.needsRendering {
                     let file = Path(resolving: verdict.origin.file)
@@ -185,8 +172,12 @@ package struct RepositoryCheck {
             progress.advance(by: 1)
         }
         func isChanged(_ file: Path) -> Bool { changed?.contains { $0.contains(file) } ?? true }
-        for note in repository.notes where isChanged(Path(resolving: note.origin.file)) { results.add(note) }
+        for note in repository.notes + repository.syntaxNotes where isChanged(Path(resolving: note.origin.file)) {
+            results.add(note)
+        }
+        let reported: Set<Path> = results.files { $0.rule == .uncheckedFile }
         for entry in repository.unlisted where isChanged(entry.file) || isChanged(entry.kustomization.file) {
+            guard !reported.contains(entry.file) else { continue }
             let finding = Finding(
                 rule: .unlistedFile, severity: .warning, line: 1,
                 message: "\(repository.names[entry.kustomization.file]) does not list "
@@ -195,28 +186,26 @@ package struct RepositoryCheck {
             results.add(Verdict(file: repository.names[entry.file], finding))
         }
         account(for: changed)
+        return results
     }
 
-    /// Reports the values files that no release uses, and the changed files that lead to no object.
+    /// Reports the YAML files that no unit reads, and the changed files that lead to no object.
     private mutating func account(for changed: [Path]?) {
         let files = ChangedFiles(in: repository, for: repository.units.filter(\.isSelected))
-        let reported = Set(results.reportedFiles.map { Path(resolving: $0) })
-        let values: Set<Path> = repository.unusedValues
-        for file in changed ?? values.sorted(by: { $0.description < $1.description })
-        where !file.isDirectory && !reported.contains(file) {
-            var use: ChangedFiles.Use = options.settings.excludes(file) ? .unused : files.use(of: file)
-            if values.contains(file) {
-                use = .withoutObject(
-                    reason: "no release uses these values", remedy: ChangedFiles.remedy + ", or exclude the file there")
-            }
-            switch use {
+        let reported: Set<Path> = results.files { $0.severity == .error || $0.rule == .notRendered }
+        let unread: Set<Path> = Set(repository.unreadFiles).subtracting(reported)
+        func report(_ file: Path, _ reason: String, _ remedy: String?) {
+            let finding = Finding(
+                rule: .uncheckedFile, severity: .warning, line: 1, message: "not checked: \(reason)", suggestion: remedy
+            )
+            results.add(Verdict(file: repository.names[file], finding))
+        }
+        for file in unread.sorted() { report(file, ChangedFiles.unread, ChangedFiles.unreadRemedy) }
+        for file in changed ?? [] where !file.isDirectory && !reported.contains(file) && !unread.contains(file) {
+            switch options.settings.excludes(file) ? .unused : files.use(of: file) {
             case .reachesObject, .inFailedUnit: break
-            case .withoutObject(let reason, let remedy)
-            where values.contains(file) || !files.readers(of: file).allSatisfy(\.isComponent):
-                let message = "leads to no checked object: \(reason)"
-                let finding = Finding(
-                    rule: .uncheckedFile, severity: .warning, line: 1, message: message, suggestion: remedy)
-                results.add(Verdict(file: repository.names[file], finding))
+            case .withoutObject(let reason, let remedy) where !files.readers(of: file).allSatisfy(\.isComponent):
+                report(file, reason, remedy)
             case .unused, .withoutObject: results.unrelatedFiles.append(repository.names[file])
             }
         }
@@ -224,28 +213,19 @@ package struct RepositoryCheck {
 
     /// Returns the errors that only an included kustomization has, if there are any.
     ///
-    /// A base may leave fields to those that include it. An overlay that does is not checked, and what it sets itself
-    /// stays an error.
+    /// Nothing tells whether it is applied alone, so it counts as not checked. What an overlay sets itself stays an error.
     private func ownErrors(in given: Verdict, of unit: Unit) -> Verdict? {
         let top: Kustomization = unit.kustomizations[0]
         let isOverlay: Bool = unit.kustomizations.dropFirst().contains { !$0.isComponent }
+        let remedy =
+            "if nothing applies it alone, exclude \(repository.names[top.file]) in \(RepositorySettings.fileName)"
         var verdict: Verdict = given
         verdict.isSkipped = false
-        verdict.findings.removeAll { finding in
-            finding.severity == .warning
-                || results.reported(like: finding, of: given).contains {
-                    !isOverlay || $0.severity == .error || $0.isUnchecked
-                }
-        }
+        verdict.findings.removeAll { $0.severity == .warning || results.hasFailure(like: $0, of: given) }
         for (index, finding) in verdict.findings.enumerated() {
             let file = Path(resolving: finding.file ?? verdict.origin.file)
             if isOverlay, (top.patches + top.resources + [top.file]).contains(file) { continue }
-            verdict.findings[index].severity = .warning
-            verdict.findings[index].isExcused = isOverlay
-            verdict.findings[index].suggestion =
-                isOverlay
-                ? "if nothing applies it alone, exclude \(repository.names[top.file]) in \(RepositorySettings.fileName)"
-                : "only if this kustomization is applied without those that include it"
+            verdict.findings[index].excuse(remedy: remedy)
         }
         return verdict.findings.isEmpty ? nil : verdict
     }
@@ -293,7 +273,6 @@ package struct RepositoryCheck {
             for index in unit.entries.indices { verdicts[index].blame(borrowed, unlessIn: own[index]) }
         }
         let sources = SourceMap(unit, repository.names)
-        let deployments: Deployments? = repository.deployments(of: unit)
         // The error of an update can quote the earlier version.
         let earlierPrivacy: Privacy? = verdicts.allSatisfy(\.findings.isEmpty) ? nil : previous?.privacy(before: unit)
         return zip(unit.entries, verdicts).map { entry, verdict in
@@ -306,13 +285,14 @@ package struct RepositoryCheck {
                     return nil
                 }
                 explainSchema(&verdict, of: manifest)
-                if unit.deployment == nil || !unit.isRendered || unit.notes.contains(where: \.isSkipped) {
-                    patches.excuse(&verdict)
-                }
-                fragments.excuse(&verdict, of: manifest, in: unit)
-                MissingValues.excuse(&verdict, of: manifest, in: unit)
+                Fragments.excuse(&verdict, of: manifest, in: unit, repository.graph)
+                MissingValues.excuse(&verdict, of: manifest, in: unit, repository)
                 verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }
-                verdict.findings += deployments?.findings(about: manifest) ?? []
+                // Flux gives the files of a directory to kustomize, which rejects a repeated object.
+                for (index, finding) in verdict.findings.enumerated()
+                where finding.rule == .duplicateObject && unit.isOfFlux {
+                    verdict.findings[index].severity = .error
+                }
             }
             if unit.isRendered { verdict = sources.located(verdict, of: entry.manifest) }
             guard !verdict.findings.isEmpty else { return verdict }

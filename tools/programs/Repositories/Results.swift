@@ -59,7 +59,7 @@ package struct Results {
     /// Whether the rendered objects of other units could remove a finding.
     var mayDependOnOtherUnits: Bool {
         let warnings: Set<Rule> = [
-            .podSecurity, .admissionPolicy, .limitRange, .failedCreate, .placeholder, .notRendered,
+            .podSecurity, .admissionPolicy, .limitRange, .failedCreate, .placeholder, .notRendered, .uncheckedFile,
         ]
         return kept.contains { verdict in
             verdict.findings.contains {
@@ -69,14 +69,9 @@ package struct Results {
         }
     }
 
-    /// The files that have an error, or a warning that they are not checked.
-    var reportedFiles: Set<String> {
-        let files: [String] = kept.flatMap { verdict in
-            verdict.findings.filter { $0.severity == .error || $0.rule == .notRendered }.map {
-                $0.file ?? verdict.origin.file
-            }
-        }
-        return Set(files)
+    /// Returns the files that have such a finding.
+    func files(with isMeant: (Finding) -> Bool) -> Set<Path> {
+        Set(reported.keys.filter { isMeant($0.finding) }.map { Path(resolving: $0.file) })
     }
 
     /// Whether the paths have nothing that could be checked.
@@ -130,12 +125,12 @@ package struct Results {
         return verdict
     }
 
-    /// Returns the findings of the same rule that are already reported at the same line.
-    func reported(like finding: Finding, of verdict: Verdict) -> [Finding] {
-        let file: String = finding.file ?? verdict.origin.file
-        return reported.keys.filter {
-            $0.file == file && $0.finding.line == finding.line && $0.finding.rule == finding.rule
-        }.map(\.finding)
+    /// Whether the same rule already fails at the same line.
+    func hasFailure(like finding: Finding, of verdict: Verdict) -> Bool {
+        reported.keys.contains {
+            $0.file == finding.file ?? verdict.origin.file && $0.finding.line == finding.line
+                && $0.finding.rule == finding.rule && ($0.finding.severity == .error || $0.finding.isUnchecked)
+        }
     }
 
     func excludes(_ file: String, object: ObjectIdentity?, rule: Rule? = nil) -> Bool {
@@ -162,7 +157,9 @@ package struct Results {
                 if reported[place]?.units.insert(verdict.unit).inserted == true {
                     kept[first.verdict].findings[first.finding].otherUnitCount += 1
                 }
-                guard !isOfTemplate, first.firstUnit == verdict.unit, verdict.identity != nil else { continue }
+                guard !isOfTemplate, finding.rule != .uncheckedFile, first.firstUnit == verdict.unit,
+                    verdict.identity != nil
+                else { continue }
             } else {
                 reported[place] = Occurrence(
                     verdict: kept.count, finding: result.findings.count, firstUnit: verdict.unit, units: [verdict.unit])

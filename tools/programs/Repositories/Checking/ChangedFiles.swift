@@ -17,6 +17,9 @@ struct ChangedFiles {
     private let unrenderedSources: Set<Path>
 
     static let remedy = "name the values that you deploy under charts in \(RepositorySettings.fileName)"
+    static let unread = "no release or kustomization reads the file"
+    static let unreadRemedy =
+        "exclude it in \(RepositorySettings.fileName), or name it under charts there if it has values"
     private static let inputExtensions: Set<String> = ObjectFiles().extensions.union([
         "tpl", "tmpl", "gotmpl", "j2", "jinja", "jsonnet", "libsonnet", "cue", "k", "pkl", "dhall", "star", "env",
         "tgz",

@@ -28,6 +28,11 @@ package struct Placeholder {
     /// Whether a path is completed by another tool.
     static func isIn(_ path: String) -> Bool { ["{{", "$", "<", "*"].contains { path.contains($0) } }
 
+    /// Returns the directories of a path above its first placeholder.
+    static func fixedPart(of path: String) -> String {
+        path.split(separator: "/").map(String.init).prefix { !isIn($0) }.joined(separator: "/")
+    }
+
     private static func placeholder(atStartOf text: ArraySlice<UInt8>) -> Placeholder? {
         guard let first = text.first, "$({%@<_PRCY".utf8.contains(first) else { return nil }
         let start: Int = text.startIndex

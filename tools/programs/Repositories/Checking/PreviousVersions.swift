@@ -167,7 +167,7 @@ struct PreviousVersions {
         if sync.contains("Replace=true"), sync.contains("Force=true") { return true }
         // kubectl and kustomize do not know the hooks of Helm.
         let runsHelmHooks: Bool =
-            unit.release != nil || unit.owners.last?.identity.qualifiedKind == Deployments.applicationKind
+            unit.release != nil || unit.owners.last?.qualifiedKind == Deployments.applicationKind
         return runsHelmHooks && annotations?["helm.sh/hook"] != nil || annotations?["argocd.argoproj.io/hook"] != nil
             || annotations?["kustomize.toolkit.fluxcd.io/force"]?.text?.lowercased() == "enabled"
     }
@@ -176,7 +176,10 @@ struct PreviousVersions {
     /// object that deploys them is in another of its files.
     private static func isReplaced(_ old: Unit, by new: Unit) -> Bool {
         guard old.deployment != nil || old.release == nil && new.release == nil else { return false }
-        return old.owners.elementsEqual(new.owners) { $0.isSame(as: $1) }
+        // An object without a namespace can be in any.
+        return old.owners.elementsEqual(new.owners) {
+            $0.kind == $1.kind && $0.name == $1.name && Set([$0.namespace, $1.namespace]).subtracting([""]).count <= 1
+        }
             && old.deployer?.values.map(\.name) == new.deployer?.values.map(\.name)
     }
 }

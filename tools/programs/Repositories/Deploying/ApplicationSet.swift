@@ -35,46 +35,30 @@ struct ApplicationSet {
 
     /// The directories of the repository below which the Applications can have their sources.
     var directories: [String] {
-        func fixedPart(_ path: String) -> String {
-            path.split(separator: "/").map(String.init).prefix { !Placeholder.isIn($0) }.joined(separator: "/")
-        }
         let template: ValueMap = spec.map("template", "spec")
         let searched: [String] = spec.maps("generators").flatMap { $0.maps("git", "directories") }.map {
-            fixedPart($0.text("path"))
+            Placeholder.fixedPart(of: $0.text("path"))
         }
         let paths: [String] = (template.maps("sources") + [template.map("source")]).compactMap { $0["path"]?.asString }
-        return paths.map(fixedPart).flatMap { $0.isEmpty && !searched.isEmpty ? searched : [$0] }
+        return paths.map(Placeholder.fixedPart).flatMap { $0.isEmpty && !searched.isEmpty ? searched : [$0] }
     }
 
     private mutating func add(_ element: ValueMap, of manifest: Manifest) {
-        var object: ValueMap? = filled(value: .map(spec.map("template")), element)?.asMap
+        var isComplete = true
+        var object: ValueMap? = Value.map(spec.map("template")).replacingStrings { [self] text, _ in
+            let result: String? = filled(text: text, element)
+            if result == nil { isComplete = false }
+            return .string(result ?? text)
+        }.asMap
         object?["apiVersion"] = .string(manifest.identity.apiVersion)
         object?["kind"] = .string("Application")
-        guard let object,
+        guard isComplete, let object,
             let application = ManifestReader.read(Value.map(object).json, file: manifest.origin.file).first?.manifest
         else {
             gaps.insert("its template needs more than the parameters of its list")
             return
         }
         applications.append(application)
-    }
-
-    private func filled(value: Value, _ element: ValueMap) -> Value? {
-        switch value {
-        case .string(let text): return filled(text: text, element).map(Value.string)
-        case .list(let list):
-            let items: [Value] = list.compactMap { filled(value: $0, element) }
-            return items.count == list.count ? .list(items) : nil
-        case .map(let map):
-            var result = ValueMap()
-            for entry in map.entries {
-                guard let key = filled(text: entry.key, element), let member = filled(value: entry.value, element)
-                else { return nil }
-                result[key] = member
-            }
-            return .map(result)
-        default: return value
-        }
     }
 
     private func filled(text: String, _ element: ValueMap) -> String? {

@@ -37,7 +37,7 @@ extension DeployedSource {
             source = .remoteChart(chart, release)
         } else if given.isEmpty || given["ref"] != nil && given.text("path").isEmpty {
             if findings.isEmpty { source = nil }
-        } else if enter(given.text("path"), of: .url(url, revision: revision), at: "\(field).path") {
+        } else if enter(given.text("path"), of: Deployments.source(given), at: "\(field).path") {
             readDirectory(withOverrides(given, at: field), at: field)
         }
     }
@@ -66,21 +66,14 @@ extension DeployedSource {
 
     /// Argo CD merges these files into the source. Its image updater writes them.
     private mutating func withOverrides(_ given: ValueMap, at field: String) -> ValueMap {
-        func merged(_ base: ValueMap, _ patch: ValueMap) -> ValueMap {
-            var result: ValueMap = base
-            for entry in patch.entries {
-                let value: Value = entry.value.asMap.map { .map(merged(base.map(entry.key), $0)) } ?? entry.value
-                result[entry.key] = value == .null ? nil : value
-            }
-            return result
-        }
         var result: ValueMap = given
         for name in [".argocd-source.yaml", ".argocd-source-\(manifest.identity.name).yaml"] {
             let file: Path = directory.appending(name)
             guard permissions.permitsReading(file), file.isFile else { continue }
             deployment.inputs.append(file.resolved)
             do throws(ConfigurationFile.Problem) {
-                result = merged(result, try ConfigurationFile(at: file).maps.first ?? ValueMap())
+                let patch = MergePatch(try ConfigurationFile(at: file).maps.first ?? ValueMap())
+                result = patch.apply(to: .map(result)).asMap ?? result
             } catch { reject(.syntax, "in \(name), \(error)", at: field) }
         }
         return result

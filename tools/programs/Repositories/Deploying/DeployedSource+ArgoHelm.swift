@@ -84,12 +84,12 @@ extension DeployedSource {
         }
         let files: [Path] = PathPattern(String(text[start...]), in: directory.resolved).matches(in: directory.resolved)
         let pattern: Path = directory.appending(String(text[start...]))
-        return files.isEmpty ? [pattern] : files.filter(\.isFile).sorted { $0.description < $1.description }
+        return files.isEmpty ? [pattern] : files.filter(\.isFile).sorted()
     }
 
     /// A path is relative to the chart, to the repository if it begins with `/`, or to the source that `$NAME` names.
     private func path(_ text: String, in chart: Path?) -> Path? {
-        if text.hasPrefix("$") { return deployments.path(withReference: text, in: manifest) }
+        if text.hasPrefix("$") { return deployments.path(withReference: text, in: spec) }
         guard let chart, !text.contains("://"), !Placeholder.isIn(text) else { return nil }
         return text.hasPrefix("/") ? deployments.root.appending(".\(text)") : chart.appending(text)
     }

@@ -2,6 +2,12 @@ import Manifests
 import Wire
 
 extension DeployedSource {
+    /// The YAML files that Flux leaves out of an artifact.
+    private static let ignoredByDefault: [IgnorePattern] = """
+        .github/ .circleci/ .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml cloudbuild.yaml codeship-*.yml \
+        .goreleaser.yml .sops.yaml .flux.yaml
+        """.split(separator: " ").flatMap { IgnorePattern.all(in: Array($0.utf8)) }
+
     mutating func readFluxKustomization() {
         guard let reference = spec["sourceRef"]?.asMap else { return source = nil }
         let policy: String = spec["deletionPolicy"]?.asString ?? "MirrorPrune"
@@ -25,6 +31,7 @@ extension DeployedSource {
             overlay["images"] = .list(spec.maps("images").map { Self.merged(image: $0, into: top) })
         } else {
             var ignored: [Exclusion] = directory.parent.lineage.compactMap(sourceIgnore)
+            ignored.append(Exclusion(root: deployments.root, paths: Self.ignoredByDefault))
             for repository in deployments.specs(ofRepository: reference.text("name")) {
                 let patterns: [IgnorePattern] = IgnorePattern.all(in: Array(repository.text("ignore").utf8))
                 if !patterns.isEmpty { ignored.append(Exclusion(root: deployments.root, paths: patterns)) }
@@ -33,7 +40,7 @@ extension DeployedSource {
                     return leaveOut("its source has only a part of its path", at: "spec.path")
                 }
             }
-            let resources: [Path] = resources(in: directory, ignoring: ignored)
+            let resources: [Path] = self.resources(in: directory, ignoring: ignored)
             if overlay.isEmpty, resources.allSatisfy(\.isFile) {
                 files = resources
                 deployment.definition += resources.map { [directory] in .string($0.relative(to: directory)) }
@@ -57,15 +64,20 @@ extension DeployedSource {
     }
 
     /// Flux takes all manifests below a directory, and a subdirectory with a kustomization as a whole.
-    private func resources(in directory: Path, ignoring outer: [Exclusion]) -> [Path] {
-        let ignored: [Exclusion] = outer + [directory].compactMap(sourceIgnore)
+    private mutating func resources(in directory: Path, ignoring outer: [Exclusion]) -> [Path] {
+        let ignored: [Exclusion] = outer + [sourceIgnore(in: directory)].compactMap(\.self)
         return visibleEntries(of: directory).flatMap { path -> [Path] in
-            let top: Path? = Kustomization.fileNames.map(path.appending).first(where: \.isFile)
-            guard path.isFile || top != nil else {
-                return path.appending(Chart.fileName).isFile ? [] : resources(in: path, ignoring: ignored)
+            let top: Path? = (Kustomization.fileNames + [Chart.fileName]).map(path.appending).first(where: \.isFile)
+            guard path.isFile || top != nil else { return resources(in: path, ignoring: ignored) }
+            let file: Path = top ?? path
+            guard top != nil || path.isYAML, !ignored.contains(where: { $0.matches(file, object: nil, rule: nil) })
+            else { return [] }
+            if file.name != Chart.fileName, top != nil || path.mentions("apiVersion", "\nmetadata:") { return [path] }
+            if (try? ConfigurationFile(at: file))?.documents.isEmpty != true {
+                leaveOut(
+                    "Flux may fail on \(file.relative(to: deployments.root)), which is no manifest", at: "spec.path")
             }
-            let isIgnored: Bool = ignored.contains { $0.matches(top ?? path, object: nil, rule: nil) }
-            return !isIgnored && (top != nil || path.isYAML && path.mentions("apiVersion", "\nmetadata:")) ? [path] : []
+            return []
         }
     }
 

@@ -12,7 +12,7 @@ struct DeployedSource {
         let options: RepositoryCheck.Options
     }
 
-    /// Nil if the source has no objects, or its missing path is reported with the deploying object.
+    /// Nil if the source has no objects.
     var source: Unit.Source? = .unavailable
     var directory: Path
     /// The manifests of a plain directory.
@@ -51,6 +51,10 @@ struct DeployedSource {
             for gap in set.gaps.sorted() { deployed.leaveOut(gap, at: "spec.generators") }
             deployed.deployment.inputs = set.directories.map { context.deployments.root.appending("./\($0)") }
             deployed.addInputs(namedIn: deployed.spec)
+            for path in context.deployments.paths(of: manifest)
+            where !path.exists && context.options.permissions.permitsReading(path) && !path.isInEmptySubmodule {
+                deployed.rejectMissing(path, at: "spec.template")
+            }
             return set.applications.map { DeployedSource($0, declaredBy: manifest, context).applicationSources }
                 + (set.gaps.isEmpty ? [] : [[deployed]])
         }
@@ -86,7 +90,7 @@ struct DeployedSource {
 
     /// Sets ``directory`` to a path of this repository. Returns whether that can be rendered.
     mutating func enter(_ text: String, of origin: Deployments.Source?, at field: String) -> Bool {
-        let path: Path = deployments.root.appending("./\(text)")
+        let path: Path = deployments.root.appending("./\(Placeholder.fixedPart(of: text))")
         if origin.map(deployments.owns) != true {
             leaveOut("its source is " + (origin == nil ? "an artifact" : "another revision or repository"), at: field)
             // An artifact can be built from this checkout, and another revision gets its changes later.
@@ -94,6 +98,7 @@ struct DeployedSource {
                 deployment.inputs.append(path.resolved)
             }
         } else if Placeholder.isIn(text) || !permissions.permitsReading(path) || path.isInEmptySubmodule {
+            if permissions.permitsReading(path) { deployment.inputs.append(path.resolved) }
             leaveOut("\(text) is not a path of this checkout", at: field)
         } else if path.isDirectory {
             directory = path.resolved
@@ -115,9 +120,12 @@ struct DeployedSource {
         return chart
     }
 
+    /// The source then has no objects.
     private mutating func rejectMissing(_ path: Path, at field: String) {
-        guard deployments.findings(about: declaring).isEmpty else { return source = nil }
-        reject(.missingPath, "\(path.relative(to: deployments.root)) does not exist in this repository", at: field)
+        let problem: String = path.exists ? "is not a directory" : "does not exist in this repository"
+        reject(.missingPath, "\(path.relative(to: deployments.root)) \(problem)", at: field)
+        deployment.inputs.append(path)
+        source = .files
     }
 
     /// Makes a kustomization the source, with the fields that the controller adds to it.
@@ -134,7 +142,8 @@ struct DeployedSource {
     /// Returns the entries of a directory that may be deployed.
     func visibleEntries(of directory: Path) -> [Path] {
         directory.entries.filter {
-            !$0.name.hasPrefix(".") && !($0.isLink && $0.isDirectory) && permissions.permitsReading($0)
+            context.options.tracked.reasonToSkip($0) == nil && !($0.isLink && $0.isDirectory)
+                && permissions.permitsReading($0)
                 && !context.options.settings.excludes($0)
         }
     }

@@ -8,17 +8,6 @@ struct Deployment: Sendable {
         let name: String
     }
 
-    /// A deploying object.
-    struct Owner: Sendable {
-        let identity: ObjectIdentity
-
-        /// An object without a namespace can be in any.
-        func isSame(as other: Owner) -> Bool {
-            identity.kind == other.identity.kind && identity.name == other.identity.name
-                && Set([identity.namespace, other.identity.namespace]).subtracting([""]).count <= 1
-        }
-    }
-
     /// `Application web`
     let title: String
     /// Of the repository.

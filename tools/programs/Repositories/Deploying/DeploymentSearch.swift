@@ -31,8 +31,6 @@ struct DeploymentSearch {
     /// The units whose text suggests deployments that can depend on the change.
     private var deployers: Set<Unit.ID> = []
     private var traits: [Path: ChartTraits] = [:]
-    /// What Flux and Argo CD deploy, also from other revisions or with generators.
-    private var deployedPaths: Set<Path> = []
     /// Of the changed objects that a HelmRelease can refer to.
     private let changedNames: [String]
 
@@ -58,7 +56,7 @@ struct DeploymentSearch {
     }
 
     var units: [Unit] {
-        // A chart that asks for values is checked if one of its other releases has them.
+        // Defaults that do not render cannot be installed alone, so another release of the chart stands for them.
         let rendered = Set(all.filter(\.isRendered).map(\.file))
         return all.filter { isNeeded($0) && !($0.needsValues && rendered.contains($0.file)) }
     }
@@ -67,7 +65,6 @@ struct DeploymentSearch {
         try await follow { unit, deploys in deploys && unit.release?.isFallback != true }
         try await follow { unit, _ in unit.release?.isFallback != true }
         try await follow { _, deploys in deploys }
-        doubtDefaults()
         repeat { try await follow { _, _ in true } } while try addDeployments(withUnavailable: true)
     }
 
@@ -168,7 +165,6 @@ struct DeploymentSearch {
     private mutating func addDeployments(of parent: Unit, _ context: DeployedSource.Context, withUnavailable: Bool) {
         followed.insert(parent.id)
         for manifest in parent.manifests where Deployments.kinds.contains(manifest.identity.qualifiedKind) {
-            deployedPaths.formUnion(context.deployments.paths(of: manifest))
             guard !options.settings.excludes(Path(resolving: manifest.origin.file), object: manifest.identity) else {
                 continue
             }
@@ -208,6 +204,7 @@ struct DeploymentSearch {
             return located
         }
         if unit.isUnavailable || unit.hasErrors { attempted.insert(unit.id) }
+        if case .files = unit.source, unit.files.isEmpty { unit.isRendered = true }
         all.append(unit)
     }
 
@@ -221,7 +218,7 @@ struct DeploymentSearch {
         let place: String = parent.deployment == nil ? start.relative(to: deployment.root) : ""
         unit.variant = "\(parent.variant) \(place) \(deployed.manifest.identity.title) \(number)"
         unit.ancestors = parent.ancestors + [parent.id]
-        unit.owners = parent.owners + [Deployment.Owner(identity: deployed.manifest.identity)]
+        unit.owners = parent.owners + [deployed.manifest.identity]
         unit.privacy = parent.privacy ?? Privacy(ofFile: deployment.file, options)
         unit.deployer = parent.deployer ?? Unit.Deployer(path: start, values: parent.release?.values ?? [])
         if let chart = unit.chart {
@@ -259,16 +256,5 @@ struct DeploymentSearch {
         let everywhere = DeployedFiles(needed)
         let named = DeployedFiles(needed.filter { !$0.isOutside })
         replaced = Set(all.filter { ($0.isOutside ? everywhere : named).replace($0) }.map(\.id))
-    }
-
-    /// Marks the defaults of charts that are evidently deployed with other values, in a way that is not known.
-    private mutating func doubtDefaults() {
-        let deploysCharts: Bool = all.contains { $0.chart != nil && $0.deployment != nil }
-        for (index, unit) in all.enumerated() {
-            guard case .chart(let chart, var release) = unit.source, release.origin == .defaults else { continue }
-            release.mayLackValues =
-                !chart.otherValues.isEmpty && (deploysCharts || deployedPaths.contains(chart.directory))
-            all[index].source = .chart(chart, release)
-        }
     }
 }

@@ -33,28 +33,14 @@ struct FluxVariables: Sendable {
             object.text("metadata", $0, Self.switchKey) == "disabled"
         }
         guard !isDisabled, !values.isEmpty || !withheld.isEmpty || !areComplete else { return object }
-        return substituted(value: .map(object), &missing).asMap ?? object
-    }
-
-    private func substituted(value: Value, _ missing: inout Missing) -> Value {
-        switch value {
-        case .list(let list): return .list(list.map { substituted(value: $0, &missing) })
-        case .map(let map):
-            var result = ValueMap()
-            for entry in map.entries {
-                let key: String = substituted(text: entry.key, &missing)
-                result[key] = substituted(value: entry.value, &missing)
-            }
-            return .map(result)
-        case .string(let written):
+        return Value.map(object).replacingStrings { written, isKey in
             let text: String = substituted(text: written, &missing)
             // Flux substitutes in YAML that quotes only what needs it, so the result can be of another type.
-            guard text != written, written.first.map({ $0 == "$" || $0.isNumber }) == true,
+            guard !isKey, text != written, written.first.map({ $0 == "$" || $0.isNumber }) == true,
                 !["\n", ": ", " #"].contains(where: { written.contains($0) })
             else { return .string(text) }
             return (try? ConfigurationFile(whole: Array("value: \(text)".utf8)))?.maps.first?["value"] ?? .string(text)
-        default: return value
-        }
+        }.asMap ?? object
     }
 
     private func substituted(text: String, _ missing: inout Missing) -> String {

@@ -37,7 +37,7 @@ package struct DiffReport {
             (count(.restart), "restart"),
         ]
         let marks: String = nouns.filter { $0.0 > 0 }.map(Report.counted).joined(separator: ", ")
-        let omitted: String = omissions.isEmpty ? "" : "not compared: \(Report.counted(omissions.count, "part"))"
+        let omitted: String = omissions.isEmpty ? "" : "not compared: \(Report.counted(omissionLines.count, "part"))"
         return [hasChanges ? objects : "no changes", marks, omitted].filter { !$0.isEmpty }.joined(separator: "; ")
     }
 
@@ -66,14 +66,14 @@ package struct DiffReport {
         return groups
     }
 
-    /// A line for each omission. It names the first unit, and counts the others.
+    /// A line for each omission, also if both versions have it. It names the first unit, and counts the others.
     var omissionLines: [String] {
-        func text(_ one: Omission) -> String {
-            "\(one.file):\(one.line): \(one.reason) [\(one.version.rawValue) version"
-        }
-        let all: [String: [Omission]] = Dictionary(grouping: omissions, by: text)
-        return all.sorted { $0.key < $1.key }.map { start, same in
-            "\(start) of \(same[0].unit)\(same.count > 1 ? " and \(same.count - 1) more" : "")]"
+        Dictionary(grouping: omissions) { "\($0.file):\($0.line): \($0.reason)" }.sorted { $0.key < $1.key }.map {
+            start, same in
+            let version: String =
+                Set(same.map(\.version)).count > 1 ? "both versions" : "\(same[0].version.rawValue) version"
+            let others: Int = Set(same.map(\.unit)).count - 1
+            return "\(start) [\(version) of \(same[0].unit)\(others > 0 ? " and \(others) more" : "")]"
         }
     }
 

@@ -8,7 +8,7 @@ enum IncludedKustomizations {
     static func affected(by changed: [Path], in current: Repository, _ trees: Trees) -> [Path] {
         let affected = current.graph.affected(by: changed)
         return current.includedUnits.filter { affected.contains($0.file) && trees.previous($0.file).isFile }
-            .map(\.directory).sorted { $0.description < $1.description }
+            .map(\.directory).sorted()
     }
 
     /// Returns the units that have a change which the report lacks.

@@ -41,7 +41,7 @@ package struct RepositoryDiff {
     private func run() async throws -> DiffReport {
         let sources: [SchemaSource] = try await RepositoryCheck.schemaSources(options)
         let changed: [Path] = trees.changedPaths().filter { path in
-            path != version.original && (!version.ignored.contains(path) || trees.previous(path).exists)
+            path != version.original && (!options.tracked.ignored.contains(path) || trees.previous(path).exists)
         }
         let (report, current) = try await compare(changed, sources)
         let included = IncludedKustomizations.affected(by: changed, in: current, trees).map { current.names[$0] }

@@ -25,7 +25,7 @@ struct UncomparedFiles {
             readers[file] = releases(reading: file)
             for unit in readers[file] ?? [] { changes[unit.id, default: []].append(file) }
         }
-        return files.sorted { $0.description < $1.description }.compactMap { file in
+        return files.sorted().compactMap { file in
             let isInside: Bool =
                 named.contains { $0.contains(file) }
                 || (new.readers(of: file) + old.readers(of: trees.previous(file))).contains { $0.chart != nil }
@@ -52,11 +52,10 @@ struct UncomparedFiles {
         if use == .inFailedUnit { return "its unit is not rendered" }
         if case .withoutObject(let reason, let remedy)? = use { return reason + (remedy.map { " (\($0))" } ?? "") }
         let versions: [Path] = [file, previous.trees.previous(file)].filter(\.exists)
-        guard ChangedFiles.mayBeInput(file), versions.isEmpty || !versions.allSatisfy(OtherTools.owns(file:))
+        guard ChangedFiles.mayBeInput(file), versions.isEmpty || !versions.allSatisfy(OtherTools.owns(file:)),
+            !hasSameData(file)
         else { return nil }
-        if ValuesFiles.has(file) { return "no release uses these values (\(ChangedFiles.remedy))" }
-        return
-            "the changed file leads to no object (if nothing deploys it, exclude it in \(RepositorySettings.fileName))"
+        return "\(ChangedFiles.unread) (\(ChangedFiles.unreadRemedy))"
     }
 
     /// Returns the rendered releases for which the file has changed.
@@ -103,10 +102,12 @@ struct UncomparedFiles {
         return users.contains { $0.chart?.mayReadCluster != false } ? dependsOnCluster : nil
     }
 
-    /// Whether only the comments or the formatting of a YAML file have changed.
+    /// Whether only the comments or the formatting of a YAML file have changed. The directives of ytt are comments.
     private func hasSameData(_ file: Path) -> Bool {
         let earlier: Path = previous.trees.previous(file)
         guard file.isYAML, !Chart.isTemplate(file), earlier.resolved == earlier,
+            options.permissions.permitsReading(file),
+            ![file, earlier].contains(where: { $0.mentions("#@") }),
             let old = try? ConfigurationFile(at: earlier),
             let new = try? ConfigurationFile(at: file)
         else { return false }
@@ -116,8 +117,9 @@ struct UncomparedFiles {
     /// What git ignores is no part of a change, unless git tracks it or the earlier version has it.
     private func newFiles(at path: Path) -> [Path] {
         let isDirectory: Bool = path.isDirectory && !path.isLink
-        let isIgnored: Bool = !options.tracked.knows(path) && Exclusion.gitIgnores(path, options.permissions)
-        if isIgnored || path.name == ".git" || path == previous.trees.previous { return [] }
+        if options.tracked.ignored.contains(path) || path.name == ".git" || path == previous.trees.previous {
+            return []
+        }
         return isDirectory ? path.entries.flatMap(newFiles) : [path]
     }
 }

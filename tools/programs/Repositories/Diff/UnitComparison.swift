@@ -41,7 +41,7 @@ struct UnitComparison {
                     objects[name(manifest.origin.file), default: []].append(manifest.identity)
                 }
             }
-            for path in graph.targets(of: .input) {
+            for path in graph.inputs {
                 included.insert(names[Kustomization.fileNames.contains(path.name) ? path.parent : path])
             }
         }
@@ -115,9 +115,7 @@ struct UnitComparison {
         coverage.old = earlier.map { covered(old.units[$0], of: old, with: new) }
         coverage.new = compared.map { covered(new.units[$0], of: new, with: old) }
         var changes: [Unit.ID: UnitChange] = [:]
-        let repeated: [Int] = compared.filter {
-            new.units[$0].release != nil && hasEdits(new.units[$0]) && new.units[$0].chart?.mayBeRandom != false
-        }
+        let repeated: [Int] = compared.filter { new.units[$0].release != nil && hasEdits(new.units[$0]) }
         let repetitions: [Int: Unit] = Dictionary(
             uniqueKeysWithValues: zip(repeated, try await renderer.rendered(repeated.map { new.units[$0] })))
         let progress = ProgressBar(total: compared.count, unit: "units compared")
@@ -153,10 +151,8 @@ struct UnitComparison {
         // The defaults of the other version need values, which does not remove or add their objects.
         let siblings: [Unit] = other.units.filter { $0.release != nil && other.id($0.id).directory == id.directory }
         if unit.release?.origin == .defaults, siblings.contains(where: { $0.release?.origin == .environment }) {
-            omissions.append(
-                Omission(
-                    version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
-                    reason: "the chart is not rendered with its defaults alone", isWhole: false))
+            let reason = "the chart is not rendered with its defaults alone"
+            omit(side.names[unit.file], of: unit.title(side.names), in: other.version, reason)
             return false
         }
         let chain: [Unit.ID] = unit.ancestors.map(side.id)
@@ -174,6 +170,11 @@ struct UnitComparison {
                 version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
                 reason: "what deploys it cannot be rendered or read", isWhole: true, isExpected: cause.isRemote))
         return false
+    }
+
+    /// Records a part that is not compared, although the rest is.
+    private mutating func omit(_ file: String, of unit: String, in version: Omission.Version, _ reason: String) {
+        omissions.append(Omission(version: version, unit: unit, file: file, line: 1, reason: reason, isWhole: false))
     }
 
     private func covered(_ unit: Unit, of side: Side, with other: Side) -> Unit {
@@ -207,11 +208,13 @@ struct UnitComparison {
         var found: [Omission] = []
         for (index, note) in unit.notes.enumerated() {
             let isFatal: Bool = !unit.isAsApplied && index == unit.notes.count - 1
-            for finding in note.findings where finding.rule != .outsideFile {
+            for finding in note.findings
+            where finding.rule != .outsideFile && (finding.rule != .missingPath || !unit.isRendered) {
                 let isShown: Bool =
                     [.missingPath, .missingRenderer, .unsetVariable, .unlistedFile].contains(finding.rule)
                     || finding.rule == .notRendered && !(isFatal && unit.quotesTool)
-                let text = String(finding.message.trimmingPrefix("not checked: "))
+                let shown: Finding = unit.privacy == nil ? finding : finding.withoutValues
+                let text = String(shown.message.trimmingPrefix("not checked: "))
                 let reason: String =
                     isShown
                     ? text + (finding.suggestion.map { " (\($0))" } ?? "") : "\(finding.rule.summary) (\(remedy))"
@@ -277,10 +280,9 @@ struct UnitComparison {
                     object.fields.removeAll { $0.path == "metadata.namespace" }
                 }
                 guard !object.fields.isEmpty || moved != nil else {
-                    omissions += object.randomFields.map {
-                        let reason = "\($0) of \(object.identity.title) differs in every rendering"
-                        return Omission(
-                            version: .current, unit: change.title, file: file, line: 1, reason: reason, isWhole: false)
+                    for field in object.randomFields {
+                        let reason = "\(field) of \(object.identity.title) differs in every rendering"
+                        omit(file, of: change.title, in: .current, reason)
                     }
                     continue
                 }
@@ -295,16 +297,14 @@ struct UnitComparison {
                 object.fields = object.fields.map(\.hidden)
             }
             let errors: [Finding] = verdict.findings.filter { finding in
-                finding.severity == .error && finding.rule != .missingPath
+                finding.severity == .error
                     && !settings.excludes(
                         Path(resolving: finding.file ?? file), object: manifest.identity, rule: finding.rule)
             }
             if verdict.findings.contains(where: { $0.rule == .unusablePrevious }) {
                 let reason =
                     "the update of \(object.identity.title) is not checked (`martlet validate --previous` says why)"
-                omissions.append(
-                    Omission(version: .current, unit: change.title, file: file, line: 1, reason: reason, isWhole: false)
-                )
+                omit(file, of: change.title, in: .current, reason)
             }
             object.mark(manifest, errors: errors)
             change.objects.append(object)
@@ -349,7 +349,8 @@ struct UnitComparison {
     private func removals(at index: Int) -> [ObjectChange] {
         let unit: Unit = old.units[index]
         // The templates that a removed Chart.yaml leaves behind cannot be read, but their objects are gone.
-        let mayBeUnread: Bool = unit.chart == nil || new.units.contains { $0.isRendered && $0.id == old.id(unit.id) }
+        let mayBeUnread: Bool =
+            unit.chart == nil || new.units.contains { $0.isRendered && $0.chart != nil && $0.id == old.id(unit.id) }
         return unit.entries.enumerated().compactMap { entry, result in
             guard let manifest = result.manifest, !kept.contains(PreviousVersions.Position(unit: index, entry: entry))
             else { return nil }

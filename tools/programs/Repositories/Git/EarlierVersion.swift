@@ -15,8 +15,6 @@ package struct EarlierVersion {
     let trees: Trees
     /// The directory that the previous tree is, or is a copy of.
     let original: Path
-    /// The files and directories that git ignores in the current tree.
-    let ignored: Set<Path>
     /// Know the tracked files of the previous tree.
     let options: RepositoryCheck.Options
 
@@ -56,11 +54,10 @@ package struct EarlierVersion {
         var options: RepositoryCheck.Options = given
         let index: Path = copy.parent.appending("index")
         try await Git(root: root, environment: options.environment, index: index).checkOut(revision, to: copy)
-        await options.tracked.add(from: Git(root: copy, environment: options.environment, index: index), at: copy)
+        await options.tracked.add(from: Git(root: copy, environment: options.environment, index: index))
         let trees = Trees(current: root, previous: copy)
-        let ignored: Set<Path> = await ignoredPaths(trees, options)
-        try share(missingInputs(among: ignored, trees, options), trees)
-        return EarlierVersion(trees: trees, original: copy, ignored: ignored, options: options)
+        try share(missingInputs(trees, options), trees, &options.tracked)
+        return EarlierVersion(trees: trees, original: copy, options: options)
     }
 
     /// The directory is copied only if it lacks inputs.
@@ -73,12 +70,9 @@ package struct EarlierVersion {
         var options: RepositoryCheck.Options = given
         let trees = Trees(of: paths, previous: Path(resolving: name))
         await options.tracked.add(around: [name], environment: options.environment)
-        options.tracked.trees = trees
-        let ignored: Set<Path> = await ignoredPaths(trees, options)
-        let missing: [Path] = try missingInputs(among: ignored, trees, options)
-        guard !missing.isEmpty else {
-            return EarlierVersion(trees: trees, original: trees.previous, ignored: ignored, options: options)
-        }
+        if trees.previous.gitRoot != trees.previous { options.tracked.mirror(trees) }
+        let missing: [Path] = try missingInputs(trees, options)
+        guard !missing.isEmpty else { return EarlierVersion(trees: trees, original: trees.previous, options: options) }
         try Files.makeDirectory(copy.description, sync: .skipped)
         for entry in trees.previous.entries where entry != trees.current {
             if entry.name == ".git", entry.isDirectory {
@@ -88,27 +82,18 @@ package struct EarlierVersion {
                     atPath: entry.description, toPath: copy.appending(entry.name).description)
             }
         }
-        if trees.previous.gitRoot == trees.previous {
-            await options.tracked.add(from: Git(root: trees.previous, environment: options.environment), at: copy)
-        }
+        options.tracked.mirror(Trees(current: trees.previous, previous: copy))
         let copied = Trees(current: trees.current, previous: copy)
-        options.tracked.trees = copied
-        try share(missing, copied)
-        return EarlierVersion(trees: copied, original: trees.previous, ignored: ignored, options: options)
+        try share(missing, copied, &options.tracked)
+        return EarlierVersion(trees: copied, original: trees.previous, options: options)
     }
 
-    private static func ignoredPaths(_ trees: Trees, _ options: RepositoryCheck.Options) async -> Set<Path> {
-        guard trees.current.gitRoot == trees.current else { return [] }
-        let names: [String] = await Git(root: trees.current, environment: options.environment)
-            .files("--others", "--ignored", "--exclude-standard", "--directory")
-        return Set(names.map(trees.current.appending).filter { !$0.contains(trees.previous) })
-    }
-
-    /// Returns the files that a unit of either version can read, and that the previous tree lacks.
-    private static func missingInputs(among ignored: Set<Path>, _ trees: Trees, _ options: RepositoryCheck.Options)
-        throws -> [Path]
-    {
-        guard !ignored.isEmpty else { return [] }
+    /// Returns the ignored files that a unit of either version can read, and that the previous tree lacks.
+    private static func missingInputs(_ trees: Trees, _ options: RepositoryCheck.Options) throws -> [Path] {
+        let ignored: Set<Path> = options.tracked.ignored.filter {
+            trees.current.contains($0) && !$0.contains(trees.previous)
+        }
+        guard !ignored.isEmpty, trees.current.gitRoot == trees.current else { return [] }
         var current: RepositoryCheck.Options = options
         current.permissions = Permissions()
         current.permissions.permitReading(around: [trees.current, trees.previous])
@@ -118,24 +103,20 @@ package struct EarlierVersion {
             try inputs(below: trees.current, without: trees.previous, current)
             + inputs(below: trees.previous, without: trees.current, earlier).map { trees.current($0) }
         let shared: [Path] = ignored.flatMap { path -> [Path] in
-            // Flux and Argo CD can name any YAML file. It must not pass for a plain manifest of the earlier version.
-            let mayBeNamed: Bool = path.isYAML && Exclusion.gitIgnores(trees.previous(path), current.permissions)
-            // Of an ignored directory, only what is read counts.
-            return mayBeNamed || read.contains { $0.contains(path) } ? [path] : read.filter(path.contains)
+            // Flux and Argo CD can name any YAML file. Of an ignored directory, only what is read counts.
+            path.isYAML || read.contains { $0.contains(path) } ? [path] : read.filter(path.contains)
         }
         return Set(shared.flatMap { $0.allFiles + $0.allLinks }).filter { file in
             let old: Path = trees.previous(file)
             return !old.exists && !old.isLink && !file.components.contains(".git")
                 && (!Chart.isDownload(file) || hasSameDependencies(file, trees))
-        }.sorted { $0.description < $1.description }
+        }.sorted()
     }
 
     private static func inputs(below root: Path, without other: Path, _ options: RepositoryCheck.Options) throws
         -> [Path]
     {
-        var reader = ObjectFiles()
-        reader.skipsIgnored = true
-        let layout = try Layout([root.description], without: [other], reader: &reader, options)
+        let layout = try Layout([root.description], without: [other], options)
         let kustomizations: [Path] = layout.kustomizations.values.flatMap { $0.inputs + $0.children + [$0.file] }
         let all: [Path] = kustomizations + layout.charts.all.map(\.directory) + layout.units.flatMap(\.inputs)
         return all.filter(root.contains)
@@ -151,7 +132,7 @@ package struct EarlierVersion {
         }
     }
 
-    private static func share(_ files: [Path], _ trees: Trees) throws {
+    private static func share(_ files: [Path], _ trees: Trees, _ tracked: inout TrackedFiles) throws {
         for file in files {
             let target: Path = trees.previous(file)
             let place: Path = target.parent.nearestExisting
@@ -160,6 +141,7 @@ package struct EarlierVersion {
             try FileManager.default.createDirectory(
                 atPath: target.parent.description, withIntermediateDirectories: true)
             try FileManager.default.copyItem(atPath: file.description, toPath: target.description)
+            tracked.ignored.insert(target)
         }
     }
 }

@@ -16,20 +16,16 @@ struct Git {
     /// Returns the paths that `git ls-files` lists, relative to the root. There are none if git is missing or fails.
     func files(_ options: String...) async -> [String] { await names(["ls-files", "-z"] + options) ?? [] }
 
-    /// Returns the paths whose version in the index or in HEAD has one of the texts, or nil if git fails.
-    func files(containing texts: [String]) async -> [String]? {
-        let search: [String] = ["grep", "-lzF", "--no-color", "--recurse-submodules"] + texts.flatMap { ["-e", $0] }
-        // Status 1 means that nothing is found.
-        guard let staged = await names(search + ["--cached"], statusMax: 1) else { return nil }
-        guard await names(["rev-parse", "--verify", "-q", "HEAD"]) != nil else { return staged }
-        let committed: [String]? = await names(search + ["HEAD", "--"], statusMax: 1)
-        return committed.map { staged + $0.map { String($0.trimmingPrefix("HEAD:")) } }
+    /// Whether a pattern ignores every new file in a directory.
+    func ignoresContent(of directory: Path) async -> Bool {
+        // No pattern but a wildcard matches this name.
+        await names(["check-ignore", "--no-index", "--", "\(directory)/\u{1}.yaml"]) != nil
     }
 
-    private func names(_ words: [String], statusMax: Int = 0) async -> [String]? {
+    private func names(_ words: [String]) async -> [String]? {
         let errors: Int32 = unsafe open("/dev/null", O_WRONLY | O_CLOEXEC)
         defer { close(errors) }
-        let listing: [UInt8]? = try? await output(words, errors: errors, statusMax: statusMax)
+        let listing: [UInt8]? = try? await output(words, errors: errors)
         return listing?.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
     }
 
@@ -62,18 +58,17 @@ struct Git {
         }
     }
 
-    private func output(_ words: [String], errors: Int32? = nil, statusMax: Int = 0) async throws(FileError) -> [UInt8]?
-    {
+    private func output(_ words: [String], errors: Int32? = nil) async throws(FileError) -> [UInt8]? {
         var variables: [String: String] = environment
-        // A hook has these for its own repository.
+        // A hook has these for its own repository, whose index is what will be committed.
         variables["GIT_DIR"] = nil
         variables["GIT_WORK_TREE"] = root.description
-        variables["GIT_INDEX_FILE"] = index?.description
+        if index != nil || root != Path(resolving: ".").gitRoot { variables["GIT_INDEX_FILE"] = index?.description }
         variables["GIT_LFS_SKIP_SMUDGE"] = "1"
         let (status, output) = try await ChildProcess.output(
             of: ["git", "-C", root.description] + Self.settings.flatMap { ["-c", $0] } + words,
             environment: variables.map { "\($0)=\($1)" }, readsInput: false, errors: errors, bytesMax: 1 << 30,
             timeout: .seconds(3_600))
-        return (0...statusMax).contains(Int(status)) ? output : nil
+        return status == 0 ? output : nil
     }
 }

@@ -30,7 +30,9 @@ enum Privacy: Hashable, Sendable {
         let names: [String] = Set(files.map { current.contains($0) ? $0.relative(to: current) : $0.name }).sorted()
         let others: String = names.count > 1 ? " and \(names.count - 1) more" : ""
         let causes: [String?] = [
-            names.first.map { "git does not track \($0)\(others) in plain text: --show-values prints them" },
+            names.first.map {
+                "git does not have the content of \($0)\(others): `git add` what has no secrets, or pass --show-values"
+            },
             reasons.contains(.plugin) ? "a plugin may have decrypted them: --show-values prints them" : nil,
             reasons.contains(.secretValues) ? "a HelmRelease takes values from a Secret" : nil,
         ]

@@ -1,83 +1,84 @@
-/// The files that git stores as they are. Whoever reads the repository knows their values, so these may be printed.
+import Encodings
+import Manifests
+import PKI
+import Posix
+
+/// What git has and what it ignores. Whoever reads the repository knows its content, so that may be printed.
 struct TrackedFiles: Sendable {
-    /// Also has the directories above the files.
-    private var paths: Set<Substring> = []
-    /// The work trees and their copies.
-    private var places: Set<Path> = []
-    /// The files that git has encrypted in any version, relative to their place. They may be decrypted in place.
-    private var encrypted: Set<String> = []
-    /// Set if the earlier version may be outside of git.
-    var trees: Trees?
+    /// The IDs of the files in the indexes, and in the compared commit.
+    private var blobs: Set<String> = []
+    /// The tracked files and directories whose names begin with a dot.
+    private var hidden: Set<Path> = []
+    /// A directory stands for its content.
+    var ignored: Set<Path> = []
 
-    /// What SOPS, eyaml, Ansible Vault, age, GnuPG, OpenSSL and git-crypt write.
-    private static let ciphertextMarks: [String] = [
-        "ENC[AES256_GCM,", "ENC[PKCS7,", "$ANSIBLE_VAULT;", "age-encryption.org/v1", "-----BEGIN AGE ENCRYPTED FILE",
-        "-----BEGIN PGP MESSAGE", "Salted__", "U2FsdGVkX1", "GITCRYPT",
-    ]
-
-    /// Adds the files of a work tree.
-    ///
-    /// - Parameter place: The work tree, or a copy of it.
-    mutating func add(from git: Git, at place: Path) async {
-        guard let found = await git.files(containing: Self.ciphertextMarks) else { return }
-        encrypted.formUnion(found)
-        places.insert(place)
-        // git-crypt and similar tools encrypt through a filter.
-        for entry in await git.files("-v", "--recurse-submodules", "--", ":(attr:!filter)") {
-            let file = "\(place)/\(String(decoding: entry.utf8.dropFirst(2), as: UTF8.self))"
-            var path = Substring(file)
-            while paths.insert(path).inserted, let slash = path.lastIndex(of: "/") { path = path[..<slash] }
-            // With skip-worktree or assume-unchanged, git does not look at the content.
-            if entry.first == "S" || entry.first?.isLowercase == true { paths.remove(file[...]) }
-        }
-    }
-
-    /// Adds the files of the repositories that have the paths.
-    mutating func add(around places: [String], environment: [String: String]) async {
-        for root in Set(places.compactMap { Path(resolving: $0).gitRoot }) {
-            await add(from: Git(root: root, environment: environment), at: root)
-        }
-    }
-
-    func contains(_ path: Path) -> Bool {
-        paths.contains(path.description[...])
-            && (encrypted.isEmpty
-                || !places.contains { $0.contains(path) && encrypted.contains(path.relative(to: $0)) })
-    }
-
-    /// Whether a path or its current version is a part of the repository, which says nothing about its values.
-    func knows(_ path: Path) -> Bool {
-        paths.contains(path.description[...]) || trees.map { paths.contains($0.current(path).description[...]) } == true
-    }
-
-    /// Returns a file that the rendering of a unit can read, and that git does not track.
-    func untrackedInput(of unit: Unit, _ charts: LocalCharts) -> Path? {
-        var inputs: [Path] = unit.inputs + unit.kustomizations.map(\.file)
-        if let deployment = unit.deployment { inputs.append(deployment.file) }
-        if let found = untracked(at: inputs).first { return found }
-        let all: [Chart] = unit.chart.map(charts.closure) ?? []
-        return untracked(at: all.map(\.directory)).first { file in
-            !all.contains { $0.directory.contains(file) && !$0.hasStandardPart(file) }
-                || all.contains(where: \.mayReadAnyFile)
-        }
-    }
-
-    /// Follows links. A downloaded dependency is as public as the chart that names it.
-    private func untracked(at places: [Path]) -> [Path] {
-        var pending: [Path] = places
-        var seen: Set<Path> = []
-        var found: [Path] = []
-        while let path = pending.popLast() {
-            guard path.name != ".git", seen.insert(path).inserted else { continue }
-            let real: Path = path.resolved
-            if real != path {
-                if contains(real) { pending.append(real) } else if real.exists { found.append(path) }
-            } else if path.isDirectory {
-                pending += path.entries
-            } else if path.exists, !contains(path), !Chart.isDownload(path) {
-                found.append(path)
+    /// Adds a work tree and its submodules.
+    mutating func add(from git: Git) async {
+        for entry in await git.files("--stage") {
+            // The mode, the ID, the stage, a tab and the path.
+            blobs.insert(String(entry.dropFirst(7).prefix(while: \.isHexDigit)))
+            let isSubmodule: Bool = entry.hasPrefix("160000")
+            guard isSubmodule || entry.contains("\t.") || entry.contains("/.") else { continue }
+            let path: Path = git.root.appending(String(entry.drop { $0 != "\t" }.dropFirst()))
+            hidden.formUnion(path.lineage.filter { $0.name.hasPrefix(".") })
+            if isSubmodule, path != git.root, path.resolved.gitRoot == path {
+                await add(from: Git(root: path, environment: git.environment))
             }
         }
-        return found
+        let names: [String] = await git.files("--others", "--ignored", "--exclude-standard", "--directory")
+        ignored.formUnion(names.map(git.root.appending))
+    }
+
+    /// Adds the repositories that have the paths. A user who names an ignored directory wants it read.
+    mutating func add(around names: [String], environment: [String: String]) async {
+        let paths: [Path] = names.map { Path(resolving: $0) }
+        for case (let root?, let places) in Dictionary(grouping: paths, by: \.gitRoot) {
+            let git = Git(root: root, environment: environment)
+            await add(from: git)
+            for place in places where place != root && place.isDirectory {
+                guard await git.ignoresContent(of: place) else { continue }
+                ignored = ignored.filter { $0 == place || !place.contains($0) }
+            }
+        }
+    }
+
+    /// Gives the previous tree, which git does not know, the hidden and the ignored paths of the current one.
+    mutating func mirror(_ trees: Trees) {
+        hidden.formUnion(hidden.filter(trees.current.contains).map(trees.previous(_:)))
+        ignored.formUnion(ignored.filter(trees.current.contains).map(trees.previous(_:)))
+    }
+
+    /// Says why an entry of a directory is not read.
+    func reasonToSkip(_ path: Path) -> SkippedFiles.Reason? {
+        guard path.name.hasPrefix("."), !hidden.contains(path) else { return ignored.contains(path) ? .ignored : nil }
+        return .hidden
+    }
+
+    /// Whether git has the bytes of a file, apart from its line endings. An edit or a filter changes them.
+    func contains(_ file: Path) -> Bool {
+        guard !blobs.isEmpty, file.isFile, let bytes = try? Files.read(file.description) else { return false }
+        return has(blob: bytes) || has(blob: bytes.replacing([0x0d, 0x0a], with: [0x0a]))
+    }
+
+    private func has(blob content: [UInt8]) -> Bool {
+        let object: [UInt8] = Array("blob \(content.count)\0".utf8) + content
+        return blobs.contains(Hexadecimal.encode(SHA1.digest(object)))
+            || blobs.contains(Hexadecimal.encode(SHA256.digest(object)))
+    }
+
+    /// Returns a file that the rendering of a unit can read, and whose content git does not have.
+    func untrackedInput(of unit: Unit, _ charts: LocalCharts) -> Path? {
+        let all: [Chart] = unit.chart.map(charts.closure) ?? []
+        var pending: [Path] = unit.inputs + unit.kustomizations.map(\.file)
+        pending += all.contains(where: \.mayReadAnyFile) ? all.map(\.directory) : all.flatMap(\.standardParts)
+        var seen: Set<Path> = []
+        while let path = pending.popLast() {
+            guard path.name != ".git", path.exists, seen.insert(path.resolved).inserted else { continue }
+            guard charts.permissions.permitsReading(path) else { return path }
+            pending += path.entries
+            // A downloaded dependency is as public as the chart that names it.
+            if !path.isDirectory, !Chart.isDownload(path), !contains(path) { return path }
+        }
+        return nil
     }
 }

@@ -1,5 +1,4 @@
 import Manifests
-import OfflineValidation
 import Wire
 
 /// The paths that the objects of Flux and Argo CD deploy, and whether they are paths of this repository.
@@ -12,10 +11,7 @@ struct Deployments {
 
     private struct Entry {
         let source: Source
-        let field: String
         let text: String
-        /// Whether the object says that the path has a chart.
-        var isChart = false
     }
 
     static let applicationKind = "Application.argoproj.io"
@@ -51,16 +47,11 @@ struct Deployments {
         return all
     }
 
-    /// Whether the text of a file or a template suggests an Application, or a HelmRelease or its source in git.
-    static func mayInstallCharts(_ file: Path) -> Bool {
-        file.mentions("argoproj.io/v1alpha1") && file.mentions("Application")
-            || file.mentions("helm.toolkit.fluxcd.io/v", "source.toolkit.fluxcd.io/v") && file.mentions("GitRepository")
-    }
-
-    /// Whether the text suggests any object that deploys files of a repository.
+    /// Whether the text of a file or a template suggests an object that deploys files of a repository.
     static func mayDeploy(_ file: Path) -> Bool {
-        file.mentions("argoproj.io/v1alpha1", "toolkit.fluxcd.io/v")
-            && (mayInstallCharts(file) || file.mentions("kustomize.toolkit.fluxcd.io/v"))
+        guard file.mentions("argoproj.io/v1alpha1", "toolkit.fluxcd.io/v") else { return false }
+        return file.mentions("kustomize.toolkit.fluxcd.io/v", "GitRepository")
+            || file.mentions("argoproj.io/v1alpha1") && file.mentions("Application")
     }
 
     private init(_ manifests: [Manifest], root: Path) {
@@ -111,39 +102,9 @@ struct Deployments {
         Self.entries(of: manifest).filter { own.contains($0.source) || existsHere(path($0)) }.map { path($0).resolved }
     }
 
-    /// Returns the `Chart.yaml` files that an object needs, and that their directories lack.
-    func missingCharts(of manifest: Manifest) -> [(field: String, file: Path)] {
-        Self.entries(of: manifest).compactMap { entry in
-            let directory: Path = path(entry)
-            let file: Path = directory.resolved.appending(Chart.fileName)
-            guard entry.isChart, own.contains(entry.source), existsHere(directory), directory.isDirectory,
-                !file.exists, !file.isInEmptySubmodule
-            else { return nil }
-            return (entry.field, file)
-        }
-    }
-
     /// Returns the file that an Application means by `$NAME/PATH`, if that source is this repository.
-    func path(withReference text: String, in manifest: Manifest) -> Path? {
-        Self.entry(withReference: text, in: manifest, at: "").flatMap { owns($0.source) ? path($0) : nil }
-    }
-
-    func findings(about manifest: Manifest) -> [Finding] {
-        let charts: [Finding] = missingCharts(of: manifest).map { field, file in
-            let message = "\(field): \(file.relative(to: root)) does not exist in this repository"
-            return manifest.finding(.missingPath, .error, at: field, message)
-        }
-        return charts
-            + Self.entries(of: manifest).compactMap { entry in
-                let path: Path = path(entry)
-                guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.isDirectory,
-                    !path.isInEmptySubmodule,
-                    !(path.isFile && path.name.hasSuffix(".tgz"))
-                else { return nil }
-                let problem: String = path.exists ? "is not a directory" : "does not exist in this repository"
-                return manifest.finding(
-                    .missingPath, .error, at: entry.field, "\(entry.field): \(entry.text) \(problem)")
-            }
+    func path(withReference text: String, in spec: ValueMap) -> Path? {
+        Self.entry(withReference: text, in: spec).flatMap { owns($0.source) ? path($0) : nil }
     }
 
     private func existsHere(_ path: Path) -> Bool { path.exists && root.contains(path.resolved) }
@@ -160,65 +121,50 @@ struct Deployments {
     }
 
     private static func entries(of manifest: Manifest) -> [Entry] {
-        guard let spec = manifest.outline?["spec"] else { return [] }
+        guard kinds.contains(manifest.identity.qualifiedKind), let spec = manifest.content?.map("spec") else {
+            return []
+        }
         let entries: [Entry] =
             switch manifest.identity.qualifiedKind {
-            case kustomizationKind: flux(spec, key: "path", at: "spec")
-            case helmReleaseKind: flux(spec["chart"]?["spec"], key: "chart", at: "spec.chart.spec")
-            case applicationKind: argo(spec, at: "spec")
-            case ApplicationSet.qualifiedKind: argo(spec["template"]?["spec"], at: "spec.template.spec")
-            default: []
+            case kustomizationKind: flux(spec, key: "path")
+            case helmReleaseKind: flux(spec.map("chart", "spec"), key: "chart")
+            case applicationKind: argo(spec)
+            default: argo(spec.map("template", "spec"))
             }
         return entries.filter { !Placeholder.isIn($0.text) }
     }
 
-    private static func flux(_ spec: Outline?, key: String, at field: String) -> [Entry] {
-        guard let spec, spec["sourceRef"]?["kind"]?.text == "GitRepository",
-            let name = spec["sourceRef"]?["name"]?.text, let path = spec[key]?.text
-        else { return [] }
-        let components: [Entry] = (spec["components"]?.elements ?? []).enumerated().compactMap { index, node in
-            node.text.map { Entry(source: .flux(name), field: "\(field).components[\(index)]", text: "\(path)/\($0)") }
-        }
-        let areOptional: Bool = spec["ignoreMissingComponents"] != nil
-        let entry = Entry(source: .flux(name), field: "\(field).\(key)", text: path, isChart: key == "chart")
-        return [entry] + (areOptional ? [] : components)
+    private static func flux(_ spec: ValueMap, key: String) -> [Entry] {
+        guard spec.text("sourceRef", "kind") == "GitRepository", let path = spec[key]?.asString else { return [] }
+        return [Entry(source: .flux(spec.text("sourceRef", "name")), text: path)]
     }
 
-    private static func argo(_ spec: Outline?, at field: String) -> [Entry] {
-        let several: [(String, Outline?)] = (spec?["sources"]?.elements ?? []).enumerated().map {
-            ("sources[\($0)]", $1)
-        }
-        return (several.isEmpty ? [("source", spec?["source"])] : several).compactMap { key, node in
-            guard let node, node["chart"] == nil, let source = source(node), let path = node["path"]?.text
-            else { return nil }
-            let isChart: Bool = node["helm"].map { !$0.members.isEmpty } ?? false
-            return Entry(source: source, field: "\(field).\(key).path", text: path, isChart: isChart)
+    private static func argo(_ spec: ValueMap) -> [Entry] {
+        let several: [ValueMap] = spec.maps("sources")
+        return (several.isEmpty ? [spec.map("source")] : several).filter { $0["chart"] == nil }.compactMap { given in
+            given["path"]?.asString.map { Entry(source: source(given), text: $0) }
         }
     }
 
-    private static func source(_ node: Outline) -> Source? {
-        // A revision that is not a string is a version number.
-        let revision: String = node["targetRevision"].map { $0.text ?? "number" } ?? ""
-        return node["repoURL"]?.text.map { .url($0, revision: revision) }
+    /// Returns the repository of an Application's source.
+    static func source(_ given: ValueMap) -> Source {
+        .url(given.text("repoURL"), revision: given["targetRevision"]?.scalarText ?? "")
     }
 
     /// Returns the values files that an Application needs from its other sources.
     private static func values(of manifest: Manifest) -> [Entry] {
-        guard manifest.identity.qualifiedKind == applicationKind else { return [] }
-        return (manifest.outline?["spec"]?["sources"]?.elements ?? []).enumerated().flatMap { index, node -> [Entry] in
-            guard let helm = node["helm"], helm["ignoreMissingValueFiles"]?.spelling != "true"
-            else { return [] }
-            return (helm["valueFiles"]?.elements ?? []).enumerated().compactMap { number, file in
-                let field = "spec.sources[\(index)].helm.valueFiles[\(number)]"
-                return file.text.flatMap { entry(withReference: $0, in: manifest, at: field) }
-            }
+        guard manifest.identity.qualifiedKind == applicationKind, let spec = manifest.content?.map("spec") else {
+            return []
         }
+        return spec.maps("sources").map { $0.map("helm") }.filter { $0["ignoreMissingValueFiles"] != .bool(true) }
+            .flatMap { $0.texts("valueFiles") }.compactMap { entry(withReference: $0, in: spec) }
     }
 
-    private static func entry(withReference text: String, in manifest: Manifest, at field: String) -> Entry? {
+    private static func entry(withReference text: String, in spec: ValueMap) -> Entry? {
         let parts: [String] = text.split(separator: "/", maxSplits: 1).map(String.init)
         guard parts.count == 2, !Placeholder.isIn(parts[1]) else { return nil }
-        return manifest.outline?["spec"]?["sources"]?.elements.first { $0["ref"]?.text.map { "$" + $0 } == parts[0] }
-            .flatMap(source).map { Entry(source: $0, field: field, text: parts[1]) }
+        return spec.maps("sources").first { "$" + $0.text("ref") == parts[0] }.map {
+            Entry(source: source($0), text: parts[1])
+        }
     }
 }

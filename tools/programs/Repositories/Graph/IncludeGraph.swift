@@ -2,17 +2,8 @@ import Manifests
 
 /// What includes what in a repository.
 struct IncludeGraph {
-    struct Edge {
-        enum Kind {
-            /// Helm or kustomize reads the target to render the file.
-            case input
-            /// Flux or Argo CD deploys the target, from this repository or from another one.
-            case deployment
-            /// The target belongs to a test tool.
-            case test
-        }
-
-        let kind: Kind
+    /// Helm or kustomize reads the target to render the file.
+    private struct Edge {
         let file: Path
         let target: Path
         /// Is set if the target is the directory of this chart.
@@ -33,27 +24,26 @@ struct IncludeGraph {
 
     private var edges: [Edge] = []
     private let kustomizations: [Path: Kustomization]
+    /// What the kustomizations and charts read.
+    let inputs: Set<Path>
 
-    /// Has the edges of kustomizations and charts. The others are known once the objects are read.
     init(_ layout: Layout) {
         kustomizations = layout.kustomizations
         for kustomization in kustomizations.values {
             let bases: [Path] = kustomization.children.map { layout.kustomizations[$0]?.file ?? $0 }
-            let inputs: [Path] = (kustomization.inputs + kustomization.omittedInputs).map(\.resolved)
-            add(.input, from: kustomization.file, to: bases + inputs)
+            let files: [Path] = (kustomization.inputs + kustomization.omittedInputs).map(\.resolved)
+            edges += (bases + files).map { Edge(file: kustomization.file, target: $0) }
         }
         for chart in layout.charts.all {
             let dependencies: [Path] = chart.dependencies.compactMap {
                 layout.charts.source(of: $0, in: chart)?.file ?? chart.path(of: $0)
             }
-            let linked: [Path] = chart.directory.allLinks.map(\.resolved)
-            add(.input, from: chart.file, to: dependencies + linked)
-            edges.append(Edge(kind: .input, file: chart.file, target: chart.directory, chart: chart))
+            edges += (dependencies + chart.directory.allLinks.map(\.resolved)).map {
+                Edge(file: chart.file, target: $0)
+            }
+            edges.append(Edge(file: chart.file, target: chart.directory, chart: chart))
         }
-    }
-
-    mutating func add(_ kind: Edge.Kind, from file: Path, to targets: [Path]) {
-        edges += targets.map { Edge(kind: kind, file: file, target: $0) }
+        inputs = Set(edges.map(\.target))
     }
 
     /// False for objects that a kustomization has yet to patch, or does not list, and for named files.
@@ -61,16 +51,17 @@ struct IncludeGraph {
         unit.needsRendering ? unit.isRendered : !unit.isNamed && kustomizations[unit.directory] == nil
     }
 
-    func targets(of kind: Edge.Kind) -> Set<Path> { Set(edges.filter { $0.kind == kind }.map(\.target)) }
+    func isBelowKustomization(_ file: Path) -> Bool { file.lineage.contains { kustomizations[$0] != nil } }
 
     /// Returns the kustomizations and charts that include changed paths, or may have included them before a move.
-    func affected(by changed: [Path]) -> Set<Path> { includers(of: changed + dangling(.input, near: changed)) }
+    func affected(by changed: [Path]) -> Set<Path> {
+        includers(of: changed + edges.filter { $0.target.mayHaveMoved(toOneOf: changed) }.map(\.file))
+    }
 
     /// Returns the paths with the kustomizations and charts that include them, directly or not.
     func includers(of paths: [Path]) -> Set<Path> {
-        let inputs: [Edge] = edges.filter { $0.kind == .input }
-        let includers: [Path: [Edge]] = Dictionary(grouping: inputs, by: \.target)
-        var pending: [Path] = paths + inputs.filter { paths.contains(where: $0.depends) }.map(\.file)
+        let includers: [Path: [Edge]] = Dictionary(grouping: edges, by: \.target)
+        var pending: [Path] = paths + edges.filter { paths.contains(where: $0.depends) }.map(\.file)
         var affected: Set<Path> = []
         while let path = pending.popLast() {
             if affected.insert(path).inserted { pending += includers[path]?.map(\.file) ?? [] }
@@ -78,18 +69,10 @@ struct IncludeGraph {
         return affected
     }
 
-    /// Returns the files that name a missing path near a changed one. A hook gets only the new name of what has moved.
-    func dangling(_ kind: Edge.Kind, near changed: [Path]) -> [Path] {
-        edges.filter {
-            $0.kind == kind && !$0.target.exists && changed.contains(where: $0.target.nearestExisting.contains)
-        }
-        .map(\.file)
-    }
-
     /// Returns those of the manifests and top kustomizations that the kustomization above them seems to forget.
-    func unlisted(files: [Path], tops: [Unit]) -> [Unlisted] {
-        let inputs: Set<Path> = targets(of: .input)
-        let deployed: Set<Path> = targets(of: .deployment)
+    ///
+    /// - Parameter deployed: The paths that Flux and Argo CD deploy.
+    func unlisted(files: [Path], tops: [Unit], deployed: Set<Path>) -> [Unlisted] {
         func owner(of path: Path) -> Kustomization? {
             for directory in path.lineage {
                 if directory != path, let found = kustomizations[directory] {

@@ -38,9 +38,8 @@ struct Selection {
             }
         }
         if unit.deployment != nil, unit.inputs.contains(where: { has($0) || affected.contains($0) }) { return true }
-        // A hook gets only the new name of a file that has moved.
-        return (unit.release?.files ?? []).contains { file in
-            has(file) || !file.exists && changed.contains(where: file.nearestExisting.contains)
+        return ((unit.release?.files ?? []) + (unit.deployment?.inputs ?? [])).contains {
+            has($0) || $0.mayHaveMoved(toOneOf: changed)
         }
     }
 }

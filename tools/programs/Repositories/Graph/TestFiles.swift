@@ -5,7 +5,6 @@ import Wire
 /// Finds the files of Chainsaw, Kyverno and KUTTL tests. They have patterns and expressions in place of objects.
 enum TestFiles {
     private static let groups: Set = ["chainsaw.kyverno.io", "cli.kyverno.io"]
-    private static let directoryNames: Set = ["test", "tests", "testdata", "fixtures"]
     private static let pathKeys: Set = [
         "file", "resources", "patchedResource", "patchedResources", "generatedResource",
     ]
@@ -26,15 +25,6 @@ enum TestFiles {
     static func isAssertion(_ file: Path) -> Bool {
         let rest: Substring = file.name.drop(while: \.isNumber)
         return file.name.first?.isNumber == true && ["-assert", "-errors."].contains { rest.hasPrefix($0) }
-    }
-
-    /// Whether an object is a server's response or a part of one, which a test replays or compares with.
-    static func isResponse(_ manifest: Manifest, below base: Path) -> Bool {
-        guard let outline = manifest.outline,
-            outline["metadata"]?["uid"] != nil || outline["status"] != nil && outline["spec"] == nil
-        else { return false }
-        let directories: [String] = Path(resolving: manifest.origin.file).parent.components
-        return directories.dropFirst(base.components.count).contains(where: directoryNames.contains)
     }
 
     private static func patterns(in node: Outline, key: String, isApplied: Bool) -> [(String, isApplied: Bool)] {

@@ -24,10 +24,14 @@ extension Renderer {
     /// Does what the controller does with the output of Helm or kustomize.
     func complete(_ unit: inout Unit, as deployment: Deployment, on stage: Stage) async throws {
         for overlay in deployment.postRenderers where !unit.manifests.isEmpty {
-            do { try await postRender(&unit, with: overlay, on: stage) } catch let message as ToolMessage {
+            do { try await patch(&unit, with: overlay, on: stage) } catch let message as ToolMessage {
                 if let withheld = withheld(message) { throw withheld }
                 guard unit.notes.isEmpty else {
                     throw Withheld(message, remedy: "it may need the parts that are left out")
+                }
+                if unit.manifests.contains(where: { $0.content?[at: "metadata", "annotations", "helm.sh/hook"] != nil })
+                {
+                    throw Withheld(message, remedy: "only some versions of Flux give hooks to a post-renderer")
                 }
                 if unit.chart?.mayReadCluster != false {
                     throw Withheld(message, remedy: "it may need objects that the chart renders only in the cluster")
@@ -56,25 +60,6 @@ extension Renderer {
             remedy: "set them under variables in \(RepositorySettings.fileName)")
         note.unit = unit.title(names)
         unit.notes.append(note)
-    }
-
-    /// Whether hooks reach a post-renderer depends on the version of Flux, so they must not make it fail.
-    private func postRender(_ unit: inout Unit, with overlay: ValueMap, on stage: Stage) async throws {
-        func isHook(_ entry: ManifestReader.Entry) -> Bool {
-            entry.manifest?.content?[at: "metadata", "annotations", "helm.sh/hook"] != nil
-        }
-        do { try await patch(&unit, with: overlay, on: stage) } catch let message as ToolMessage {
-            let hooks: [ManifestReader.Entry] = unit.entries.filter(isHook)
-            guard !hooks.isEmpty else { throw message }
-            unit.entries.removeAll(where: isHook)
-            if !unit.manifests.isEmpty { try await patch(&unit, with: overlay, on: stage) }
-            unit.entries += hooks
-            var note = Verdict.notRendered(
-                file: names[unit.deployment?.file ?? unit.file],
-                "the effect of a post-renderer on the chart's hooks, which kustomize rejects", remedy: nil)
-            note.unit = unit.title(names)
-            unit.notes.append(note)
-        }
     }
 
     private func patch(_ unit: inout Unit, with overlay: ValueMap, on stage: Stage) async throws {

@@ -77,7 +77,7 @@ extension Renderer {
         let remedy = "if the chart needs values, name their files under charts in \(RepositorySettings.fileName)"
         if release.mayLackValues || release.hasVariables, !message.isAboutSource {
             let remedy: String = release.isFallback ? remedy : "some of its values are only known in the cluster"
-            return Withheld(message, remedy: remedy, needsValues: release.origin == .defaults)
+            return Withheld(message, remedy: remedy)
         }
         var suggestion: String?
         switch message.cause {

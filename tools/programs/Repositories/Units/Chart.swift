@@ -15,7 +15,7 @@ struct Chart: Sendable {
     /// Lists the dependencies of a chart for Helm 2.
     static let requirementsName = "requirements.yaml"
     static let lockNames: [String] = ["Chart.lock", "requirements.lock"]
-    private static let standardParts: [String] =
+    private static let standardNames: [String] =
         ["templates", "crds", "charts", "values.yaml", "values.schema.json", fileName, requirementsName] + lockNames
 
     /// Returns nil if the directory has no chart that may be read.
@@ -47,9 +47,6 @@ struct Chart: Sendable {
         directory.appending("ci").entries.filter { $0.name.hasSuffix("values.yaml") && $0.isFile }
     }
 
-    /// The files beside `values.yaml` that seem to be for environments, such as `values-production.yaml`.
-    var otherValues: [Path] { directory.entries.filter { isOtherValues($0) && $0.isFile } }
-
     /// The files that can give objects.
     var templates: [Path] { directory.appending("templates").allFiles.filter(Self.isTemplate) }
 
@@ -60,41 +57,30 @@ struct Chart: Sendable {
 
     /// Whether a YAML file in the chart's directory has an effect only if a release names it.
     func ignores(_ file: Path) -> Bool {
-        file.isYAML && (isOtherValues(file) || !owns(file) && file.name != Self.requirementsName)
-            && !directory.appending("templates").allFiles.contains { $0.mentions(".Files") }
+        file.isYAML && !(standardParts + [directory.appending("files")]).contains { $0.contains(file) } && !usesFiles
     }
+
+    /// Returns the directory of the innermost chart that has a file.
+    static func directory(above file: Path) -> Path? { file.parent.lineage.first { $0.appending(fileName).isFile } }
 
     /// Whether a file is in the directory of a chart, but neither Helm nor a template names it.
     static func leavesUnread(_ file: Path) -> Bool {
-        guard let directory = file.parent.lineage.first(where: { $0.appending(fileName).isFile }) else { return false }
+        guard let directory = Self.directory(above: file) else { return false }
         let top: String = file.components[directory.components.count]
-        return !(standardParts + Kustomization.fileNames).contains(top)
+        return !(standardNames + Kustomization.fileNames).contains(top)
             && !directory.appending("templates").allFiles.contains { $0.mentions(".Files") && $0.mentions("\"\(top)") }
     }
 
-    /// Whether Helm reads a file in the chart's directory, even if no template asks for it.
-    func hasStandardPart(_ file: Path) -> Bool {
-        Self.standardParts.map(directory.appending).contains { $0.contains(file) }
-    }
+    /// What Helm reads, even if no template asks for it.
+    var standardParts: [Path] { Self.standardNames.map(directory.appending) }
 
     /// The templates of a dependency can read the files of the chart too.
-    var mayReadAnyFile: Bool {
-        !dependencies.isEmpty || directory.appending("templates").allFiles.contains { $0.mentions(".Files") }
-    }
+    var mayReadAnyFile: Bool { !dependencies.isEmpty || usesFiles }
+    private var usesFiles: Bool { directory.appending("templates").allFiles.contains { $0.mentions(".Files") } }
 
     /// Whether `helm dependency build` writes such a file.
     static func isDownload(_ file: Path) -> Bool {
         lockNames.contains(file.name) || file.name.hasSuffix(".tgz") && file.parent.name == "charts"
-    }
-
-    /// Whether two renderings may differ. A wrong "no" only shows a random value as a change.
-    var mayBeRandom: Bool {
-        !dependencies.isEmpty || directory.appending("charts").exists || !directory.allLinks.isEmpty
-            || directory.allFiles.contains {
-                $0.mentions(
-                    "rand", "genCA", "genSelf", "genSigned", "genPrivate", "uuidv4", " now", "(now", "{now", "htpasswd",
-                    "crypt", "shuffle", "keys ")
-            }
     }
 
     /// The templates of dependencies are not searched.
@@ -112,10 +98,6 @@ struct Chart: Sendable {
         guard let locked else { return constraint }
         return locked.filter { $0.text("name") == dependency.text("name") }.compactMap { $0["version"]?.scalarText }
             .first { LocalCharts.version($0, matches: constraint) != false }
-    }
-
-    private func isOtherValues(_ file: Path) -> Bool {
-        file.name.hasPrefix("values") && file.isYAML && file.name != "values.yaml" && file.parent == directory
     }
 
     /// Whether Helm reads a file as a part of the chart or as values for it.

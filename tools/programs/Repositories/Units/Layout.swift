@@ -12,18 +12,15 @@ struct Layout {
     private(set) var dataFiles: [Path] = []
     /// The links that lead out of the repository, as the search has found them.
     private(set) var outsideLinks: [String] = []
+    let skipped: SkippedFiles
 
     /// - Parameter others: Directories that are not entered, unless they are named.
-    init(
-        _ paths: [String], without others: [Path], reader: inout ObjectFiles, _ options: RepositoryCheck.Options
-    ) throws(InputError) {
+    init(_ paths: [String], without others: [Path], _ options: RepositoryCheck.Options) throws(InputError) {
         let (settings, permissions) = (options.settings, options.permissions)
         let names = PathNames(paths)
         var charts: [Chart] = []
         var directories: [Path] = []
         var outside: [String] = []
-        var vendoredCount = 0
-        var hidden: [String] = []
         func permits(_ name: String) -> Bool {
             let directory = Path(resolving: name)
             guard !others.contains(directory) || names.directories.contains(directory) else { return false }
@@ -37,30 +34,20 @@ struct Layout {
             guard permits(name) else { return false }
             let directory = Path(resolving: name)
             guard !charts.contains(where: { $0.owns(directory) }) else { return true }
-            if directory.name == "vendor", entries.contains("modules.txt"), !names.directories.contains(directory) {
-                vendoredCount += 1
-                return false
-            }
             if entries.contains(Chart.fileName), let chart = Chart(in: directory, permissions) { charts.append(chart) }
             if entries.contains(where: Kustomization.fileNames.contains) { directories.append(directory) }
-            for entry in entries.sorted() where entry.hasPrefix(".") {
-                let path: Path = directory.appending(entry)
-                guard options.tracked.knows(path), !names.directories.contains(path), !path.isLink,
-                    path.isDirectory || path.isYAML && path.hasObjectKeys
-                else { continue }
-                hidden.append(name + (name.hasSuffix("/") ? "" : "/") + entry)
-            }
             return true
         }
-        var found: [InputFile] = try reader.files(at: paths, entering: enters, following: permits)
-        // The reader skips all hidden paths, also those that git tracks.
-        while let name = hidden.popLast() {
-            reader.skipped.counts[.hidden] = reader.skipped.counts[.hidden].flatMap { $0 > 1 ? $0 - 1 : nil }
-            let inner: [InputFile] = try reader.files(at: [name], entering: enters, following: permits)
-            found += inner.map { InputFile($0.path, isNamed: false) }
+        var reader = ObjectFiles()
+        reader.skipping = { name in
+            let path: Path = Path.root.appending(name)
+            if path.name == "vendor", path.appending("modules.txt").exists { return .vendored }
+            if path.name.hasPrefix("."), OtherTools.isConfiguration(path) { return .hidden }
+            return options.tracked.reasonToSkip(path)
         }
-        for _ in 0..<vendoredCount { reader.skipped.add(.vendored) }
-        self.charts = LocalCharts(all: charts, permissions: permissions)
+        let found: [InputFile] = try reader.files(at: paths, entering: enters, following: permits)
+        skipped = reader.skipped
+        self.charts = LocalCharts(all: charts, permissions: permissions, ignored: options.tracked.ignored)
         var files: [(input: InputFile, path: Path)] = []
         for input in found {
             let path = Path(resolving: input.path)
@@ -122,20 +109,16 @@ struct Layout {
         }
     }
 
-    /// The defaults, and each values file in the chart's directory. A chart that installs others needs such a file.
+    /// The defaults, and each file in the chart's directory that may have values.
     private func fallbacks(of chart: Chart, besides used: Set<Path>) -> [(variant: String, release: Release)] {
-        let inner: [Path] = charts.all.map(\.directory).filter { $0 != chart.directory && chart.directory.contains($0) }
-        let candidates: [Path] = dataFiles.filter { file in
-            chart.directory.contains(file) && !chart.hasStandardPart(file) && !used.contains(file)
-                && !inner.contains { $0.contains(file) }
-        }
         let tests: [Path] = chart.testValues
-        let environments: [(variant: String, release: Release)] = ValuesFiles.find(among: candidates, for: [chart])
-            .filter { !tests.contains($0) && ValuesFiles.isReadable($0) }.map { file in
-                let release = Release(chart: chart.directory, origin: .environment, values: [file], mayLackValues: true)
-                return (file.relative(to: chart.directory), release)
-            }
-        if !environments.isEmpty, chart.templates.contains(where: Deployments.mayInstallCharts) { return environments }
+        let environments: [(variant: String, release: Release)] = dataFiles.filter { file in
+            chart.directory.contains(file) && Chart.directory(above: file) == chart.directory && !used.contains(file)
+                && !tests.contains(file) && ValuesFiles.mayBeUnread(file) && ValuesFiles.suitsHelm(file)
+        }.map { file in
+            let release = Release(chart: chart.directory, origin: .environment, values: [file], mayLackValues: true)
+            return (file.relative(to: chart.directory), release)
+        }
         return [("defaults", Release(chart: chart.directory, isOverridden: !environments.isEmpty))] + environments
     }
 

@@ -5,6 +5,8 @@ import Wire
 struct LocalCharts: Sendable {
     var all: [Chart] = []
     let permissions: Permissions
+    /// What git ignores.
+    let ignored: Set<Path>
 
     /// Returns the chart of a `file://` dependency, or a chart of the repository that replaces a download.
     func source(of dependency: ValueMap, in chart: Chart) -> Chart? {
@@ -54,8 +56,8 @@ struct LocalCharts: Sendable {
             let version = String(file.dropFirst(name.count + 1).dropLast(4).trimmingPrefix("v"))
             guard file.hasPrefix("\(name)-"), version.first?.isNumber == true else { return nil }
             // Helm renders a committed archive of any version. An ignored one is left from an earlier download.
-            let path: Path = chart.directory.appending("charts/\(file)")
-            let isIgnored: Bool = [path, path.parent].contains { Exclusion.gitIgnores($0, permissions) }
+            let isIgnored: Bool = chart.directory.appending("charts/\(file)").lineage.prefix(2).contains(
+                where: ignored.contains)
             let wanted: String = chart.version(of: dependency) ?? constraint
             return (file, !isLocal && (!isIgnored || Self.version(version, matches: wanted) != false))
         }

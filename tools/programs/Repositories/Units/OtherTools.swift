@@ -15,20 +15,24 @@ enum OtherTools {
 
     /// How the names of files begin that configure tools which deploy nothing to Kubernetes, without a leading dot.
     private static let fileNames: [String] = [
-        "docker-compose", "compose.", "renovate", "dependabot.", "package.json", "package-lock.", "pnpm-", "tsconfig",
-        "jsconfig", "composer.", "eslintrc", "prettierrc", "markdownlint", "yamllint", "golangci", "goreleaser",
-        "pre-commit-", "mkdocs.", "readthedocs.", "codecov.", "devcontainer.", "openapi.", "swagger.", "artifacthub-",
-        "release-please-", "releaserc", "ct.yaml", "cr.yaml", "gitlab-ci.", "travis.",
+        "docker-compose", "compose.", "renovate.json", "renovaterc", "dependabot.", "package.json", "package-lock.",
+        "pnpm-", "tsconfig", "jsconfig", "composer.", "eslintrc", "prettierrc", "markdownlint", "yamllint", "golangci",
+        "goreleaser", "pre-commit-", "mkdocs.", "readthedocs.", "codecov.", "devcontainer.", "openapi.", "swagger.",
+        "artifacthub-", "release-please-", "releaserc", "ct.yaml", "cr.yaml", "gitlab-ci.", "travis.", "drone.yml",
+        "martlet.yaml", "sops.yaml", "Taskfile.", "action.y",
     ]
 
     /// Whether the name of a file is that of another tool's configuration, and its content does not contradict that.
     static func isConfiguration(_ file: Path) -> Bool {
-        let isOfGitHub: Bool =
-            ["workflows", "ISSUE_TEMPLATE"].contains(file.parent.name) && file.parent.parent.name == ".github"
+        if ["workflows", "ISSUE_TEMPLATE"].contains(file.parent.name), file.parent.parent.name == ".github" {
+            return true
+        }
+        // A suite of helm-unittest.
+        if file.name.hasSuffix("_test.yaml"), file.topKeys.contains("tests") { return true }
         let name: Substring = file.name.trimmingPrefix(".")
-        return isOfGitHub
-            || fileNames.contains { name.hasPrefix($0) } && !ValuesFiles.has(file)
-                && !file.mentions("apiVersion")
+        let isKnown: Bool =
+            fileNames.contains { name.hasPrefix($0) } || [".github", ".circleci"].contains(file.parent.name)
+        return isKnown && !name.contains("values") && file.parent.name != "values" && !file.mentions("apiVersion")
     }
 
     /// Whether all that a file has is known to belong to other tools.

@@ -13,9 +13,11 @@ struct Repository {
     let excludedCount: Int
     private(set) var otherToolsCount = 0
     private(set) var reader = ObjectFiles()
-    private(set) var graph: IncludeGraph
-    /// By the root of each repository.
-    private var deployments: [Path: Deployments] = [:]
+    let graph: IncludeGraph
+    /// The files that have objects, also those of other tools.
+    private var objectFiles: Set<Path> = []
+    /// The files that the documents of test tools name.
+    private var testFiles: Set<Path> = []
     private(set) var unlisted: [IncludeGraph.Unlisted] = []
     /// Findings that belong to no unit.
     private(set) var notes: [Verdict] = []
@@ -27,9 +29,6 @@ struct Repository {
     private let wholeLayout: Layout
     private let wholeGraph: IncludeGraph?
     private let selection: Selection
-
-    /// Larger files without objects are data, whose syntax is not checked.
-    private static let otherFileBytesMax = 64 * 1024
 
     init(_ paths: [String], without others: [String], _ options: RepositoryCheck.Options) async throws {
         try self.init(unrendered: paths, without: others, options)
@@ -48,8 +47,8 @@ struct Repository {
     init(unrendered paths: [String], without others: [String], _ options: RepositoryCheck.Options) throws {
         self.options = options
         names = PathNames(paths)
-        reader.skipsIgnored = true
-        layout = try Layout(paths, without: PathNames(others).directories, reader: &reader, options)
+        layout = try Layout(paths, without: PathNames(others).directories, options)
+        reader.skipped = layout.skipped
         excludedCount = layout.excludedCount
         units = layout.units
         graph = IncludeGraph(layout)
@@ -82,16 +81,20 @@ struct Repository {
         outsideUnits = search.units.filter(\.isOutside)
         replaced = search.replaced
         let deployedFiles = DeployedFiles(units)
-        restrictLoading(in: wholeLayout)
+        restrictLoading()
         try readUnits { !$0.isAsApplied }
-        let remoteValues = Set(units.filter(\.isRemote).flatMap { $0.release?.values ?? [] })
         for index in units.indices where !units[index].needsRendering && !units[index].isNamed {
             units[index].entries.removeAll { deployedFiles.contains(Path(resolving: $0.file)) }
-            // Their syntax is not only a warning.
-            units[index].notes.removeAll { remoteValues.contains(Path(resolving: $0.origin.file)) }
         }
-        followDeployments(search.written)
-        notes += ValuesFiles.notes(in: layout, units: units, deployed: remoteValues, selection, names, options)
+        let plain: [Manifest] = units.filter { !$0.needsRendering && !$0.isNamed }.flatMap(\.manifests)
+        let files: [String] = Set(plain.filter { !OtherTools.lacksObjectFields($0) }.map(\.origin.file)).sorted()
+        let deployments = Deployments.byRoot(
+            of: units + outsideUnits, search.written, options.permissions, base: names.base)
+        let deployed: [Path] = deployments.values.flatMap { units.flatMap(\.manifests).flatMap($0.paths(of:)) }
+        unlisted = graph.unlisted(
+            files: files.map { Path(resolving: $0) },
+            tops: units.filter { $0.deployment == nil && !$0.kustomizations.isEmpty }, deployed: Set(deployed))
+        objectFiles.formUnion(Set(units.flatMap { $0.entries.map(\.file) }).map { Path(resolving: $0) })
     }
 
     /// A unit for each kustomization that others include, and that no known deployment uses.
@@ -107,16 +110,36 @@ struct Repository {
         }
     }
 
-    /// The values files in the named directories that no release and no kustomization names.
-    var unusedValues: Set<Path> {
-        let all: [Unit] = units + outsideUnits
-        let sources: [Path] = Set(all.flatMap { $0.entries.map(\.file) }).map { Path(resolving: $0) }
-        let used: Set<Path> = graph.targets(of: .input).union(graph.targets(of: .test))
-            .union(wholeGraph?.targets(of: .input) ?? []).union(all.flatMap(\.inputs) + sources)
-        let others: [Path] = layout.dataFiles.filter { file in
-            !used.contains(file) && names.directories.contains { $0.contains(file) }
+    /// The invalid YAML and the repeated keys in the files without objects.
+    var syntaxNotes: [Verdict] {
+        ValuesFiles.notes(among: layout.dataFiles, units: units, names) {
+            selection.has($0) && !objectFiles.contains($0) && options.permissions.permitsReading($0)
         }
-        return Set(ValuesFiles.find(among: others, for: wholeLayout.charts.all))
+    }
+
+    /// The YAML files in the named directories that may have values or objects, and that no unit reads.
+    var unreadFiles: [Path] {
+        // A deployed directory has all its files, also those without objects.
+        let inputs: [Path] = (units + outsideUnits).flatMap {
+            ($0.release?.files ?? []) + ($0.deployment?.inputs ?? []) + $0.kustomizations.flatMap(\.inputs)
+        }
+        let used: Set<Path> = graph.inputs.union(wholeGraph?.inputs ?? []).union(objectFiles).union(testFiles).union(
+            inputs)
+        return layout.dataFiles.filter { file in
+            !used.contains(file) && selection.has(file) && names.directories.contains { $0.contains(file) }
+                && ValuesFiles.mayBeUnread(file)
+        }
+    }
+
+    /// Whether a deployment that is not rendered has patches that name a kind, and may deploy the files of a unit.
+    func mayPatch(_ kind: String, of unit: Unit) -> Bool {
+        (units + outsideUnits).contains { other in
+            guard unit.deployment == nil, other.isUnavailable, let deployment = other.deployment,
+                other.inputs.contains(where: { $0.contains(unit.directory) })
+            else { return false }
+            let text = String(decoding: Value.list(deployment.definition).json, as: UTF8.self)
+            return text.contains("\"patches\"") && text.contains(kind)
+        }
     }
 
     /// Returns why the values of a file of a unit are not printed, if they are not.
@@ -139,12 +162,6 @@ struct Repository {
         Chart.leavesUnread(file) ? [] : graph.includers(of: [file]).union(wholeGraph?.includers(of: [file]) ?? [])
     }
 
-    /// Nil for objects that are not applied as they are.
-    func deployments(of unit: Unit) -> Deployments? {
-        graph.isApplied(unit) && !unit.isIncluded
-            ? options.permissions.root(of: unit.directory).flatMap { deployments[$0] } : nil
-    }
-
     /// A file is read once, and not at all if a unit has rendered it.
     private mutating func readUnits(where isDue: (Unit) -> Bool) throws {
         var covered = Set(units.filter(\.isRendered).flatMap { $0.files.map(\.path) })
@@ -156,52 +173,21 @@ struct Repository {
         }
     }
 
-    private mutating func restrictLoading(in layout: Layout) {
-        var restrictions: [Path: LoadRestrictions] = [:]
-        for (index, unit) in units.enumerated() where unit.isSelected && !unit.isOutside {
-            guard unit.kustomizations.contains(where: { !LoadRestrictions.outsideFiles(of: $0).isEmpty }),
-                let root = options.permissions.root(of: unit.directory)
-            else { continue }
-            let found: LoadRestrictions =
-                restrictions[root]
-                ?? LoadRestrictions(root: root, files: layout.dataFiles + layout.charts.all.flatMap(\.templates))
-            restrictions[root] = found
-            units[index].notes.insert(contentsOf: found.notes(about: unit, names), at: 0)
-        }
+    private mutating func restrictLoading() {
+        let flux: [Unit] = (units + outsideUnits).filter(\.isOfFlux)
+        let found: [[Verdict]] = units.map { $0.isSelected ? LoadRestrictions.notes(about: $0, flux: flux, names) : [] }
+        guard !found.allSatisfy(\.isEmpty) else { return }
+        let files: [Path] = wholeLayout.dataFiles + wholeLayout.charts.all.flatMap(\.templates)
+        guard !files.contains(where: { $0.mentions(LoadRestrictions.flag) }) else { return }
+        for index in units.indices { units[index].notes.insert(contentsOf: found[index], at: 0) }
     }
 
     private mutating func removeTestFiles() {
-        let owned: Set<Path> = graph.targets(of: .test)
-        for (index, unit) in units.enumerated() where !unit.needsRendering && !unit.isNamed {
-            let files: [InputFile] = unit.files.filter { file in
-                let path = Path(resolving: file.path)
-                return owned.contains(path) || TestFiles.isAssertion(path)
-            }
-            units[index].entries.removeAll { [base = names.base] entry in
-                files.contains { $0.name == entry.file }
-                    || entry.manifest.map { TestFiles.isResponse($0, below: base) } == true
-            }
+        testFiles.formUnion(layout.dataFiles.filter(TestFiles.isAssertion))
+        for (index, unit) in units.enumerated() where !testFiles.isEmpty && !unit.needsRendering && !unit.isNamed {
+            units[index].entries = unit.entries.filter { !testFiles.contains(Path(resolving: $0.file)) }
             otherToolsCount += unit.entries.count - units[index].entries.count
         }
-    }
-
-    /// Completes the graph with the paths in the objects.
-    private mutating func followDeployments(_ written: WrittenObjects) {
-        deployments = Deployments.byRoot(of: units + outsideUnits, written, options.permissions, base: names.base)
-        for unit in units where !unit.isNamed {
-            guard let found = options.permissions.root(of: unit.directory).flatMap({ deployments[$0] }) else {
-                continue
-            }
-            for manifest in unit.manifests where manifest.identity.isCustom {
-                let paths: [Path] = found.paths(of: manifest) + found.missingCharts(of: manifest).map(\.file)
-                if !paths.isEmpty { graph.add(.deployment, from: Path(resolving: manifest.origin.file), to: paths) }
-            }
-        }
-        let plain: [Manifest] = units.filter { !$0.needsRendering && !$0.isNamed }.flatMap(\.manifests)
-        let files: [String] = Set(plain.filter { !OtherTools.lacksObjectFields($0) }.map(\.origin.file)).sorted()
-        unlisted = graph.unlisted(
-            files: files.map { Path(resolving: $0) },
-            tops: units.filter { $0.deployment == nil && !$0.kustomizations.isEmpty })
     }
 
     private mutating func read(_ file: InputFile, into index: Int) throws {
@@ -217,13 +203,14 @@ struct Repository {
         if units[index].isNamed, skipsOthers, !isStream { input.isNamed = false }
         var entries: [ManifestReader.Entry] = []
         try reader.read(input) { entries.append($0) }
+        if entries.contains(where: { $0.manifest != nil }) { objectFiles.insert(Path(resolving: file.path)) }
         if skipsOthers { removeOtherTools(from: &entries) }
         if isStream, entries.isEmpty, !options.allowsEmptyStreams {
             throw RepositoryError(
                 .invalidInput, "there is no object in \(file.name): check the command that writes to it")
         }
         if skipsOthers, !isStream, units[index].isSelected, !units[index].needsRendering,
-            let note = noteAboutSyntax(of: file, entries)
+            let note = Verdict.template(file, entries)
         {
             units[index].notes.append(note)
         } else {
@@ -232,28 +219,11 @@ struct Repository {
     }
 
     private mutating func removeOtherTools(from entries: inout [ManifestReader.Entry]) {
-        for manifest in entries.compactMap(\.manifest) {
-            let files: [Path] = TestFiles.named(by: manifest)
-            if !files.isEmpty { graph.add(.test, from: Path(resolving: manifest.origin.file), to: files) }
-        }
+        testFiles.formUnion(entries.compactMap(\.manifest).flatMap(TestFiles.named))
         let count: Int = entries.count
         // kubectl fails on a file that has an object and a document that is none.
         let hasObject: Bool = entries.contains { $0.manifest.map(OtherTools.owns(_:)) == false }
         entries.removeAll { OtherTools.owns(entry: $0) && ($0.manifest != nil || !hasObject) }
         otherToolsCount += count - entries.count
-    }
-
-    /// Returns what replaces the entries of a template, or of a YAML file that is too broken to show objects.
-    private func noteAboutSyntax(of file: InputFile, _ entries: [ManifestReader.Entry]) -> Verdict? {
-        // The reader has reported files that cannot be read, so the reads below fail only for large ones.
-        if let note = Verdict.template(file, entries) { return note }
-        let path = Path(resolving: file.path)
-        guard entries.isEmpty, path.isYAML, !ValuesFiles.has(path),
-            let bytes = (try? Files.read(file.path, bytesMax: Self.otherFileBytesMax)).map(Documents.utf8)
-        else { return nil }
-        do throws(ConfigurationFile.Problem) { _ = try ConfigurationFile(whole: bytes) } catch {
-            if !TemplateText.explainsSyntaxError(in: bytes) { return .syntax(file: file.name, error, .warning) }
-        }
-        return nil
     }
 }

@@ -14,11 +14,8 @@ struct Surroundings {
         guard !names.directories.isEmpty, let root = options.permissions.root(of: names.base),
             options.permissions.repositories.contains(root), !names.directories.contains(root)
         else { return nil }
-        var reader = ObjectFiles()
-        reader.skipsIgnored = true
         let layout = try Layout(
-            [root.relative(to: Path(resolving: "."))], without: PathNames(others).directories, reader: &reader,
-            options)
+            [root.relative(to: Path(resolving: "."))], without: PathNames(others).directories, options)
         let graph = IncludeGraph(layout)
         self.layout = layout
         self.graph = graph

@@ -36,7 +36,7 @@ struct Unit: Sendable {
     /// The units whose objects lead to this deployment, from the first on.
     var ancestors: [ID] = []
     /// The objects that lead to this deployment, from the first to its own.
-    var owners: [Deployment.Owner] = []
+    var owners: [ObjectIdentity] = []
     var deployer: Deployer?
     /// Nil for a unit of the layout.
     var deployment: Deployment?
@@ -83,6 +83,7 @@ struct Unit: Sendable {
     var needsRendering: Bool { deployment != nil || release != nil || !kustomizations.isEmpty }
     /// Whether the unit is a component that no kustomization includes. Nothing applies it alone.
     var isComponent: Bool { deployment == nil && kustomizations.first?.isComponent == true }
+    var isOfFlux: Bool { owners.last?.qualifiedKind == Deployments.kustomizationKind }
     var isUnavailable: Bool { if case .unavailable = source { true } else { false } }
     /// Whether the repository lacks something that is needed to render any of its objects.
     var isRemote: Bool { if case .remoteChart = source { true } else { isUnavailable } }

@@ -2,65 +2,50 @@ import Manifests
 import OfflineValidation
 import Wire
 
-/// Parses the files that configure Helm and kustomize, also those that no unit uses.
+/// The YAML files without objects. Any map can be the values of a chart, so neither a name nor a key rules that out.
 enum ValuesFiles {
-    /// Whether a file seems to have values, such as `values-live.yaml`, `ci/large-values.yaml` or `values/live.yaml`.
-    static func has(_ file: Path) -> Bool {
-        file.isYAML && (file.name.contains("values") || file.parent.name == "values")
+    /// Larger files are data, whose syntax is checked only if a unit names them.
+    private static let otherFileBytesMax = 64 * 1024
+
+    /// Whether a file may have values or objects, and is no part of a chart, a kustomization or a known other tool.
+    static func mayBeUnread(_ file: Path) -> Bool {
+        file.isYAML && !Kustomization.fileNames.contains(file.name)
+            && (Chart.directory(above: file) == nil || Chart.leavesUnread(file)) && !OtherTools.owns(file: file)
+            && (try? ConfigurationFile(at: file))?.maps.allSatisfy(\.isEmpty) != true
     }
 
-    /// Returns the files that have values and that no chart reads by itself.
-    ///
-    /// Either the name of a file says so, or the defaults of a chart have one of its keys, or it is a map in the
-    /// directory of a chart that cannot read it.
-    static func find(among files: [Path], for charts: [Chart]) -> [Path] {
-        let defaults: [Set<String>] = charts.map { chart in
-            chart.valuesFile.topKeys.union(chart.dependencies.flatMap { [$0.text("name"), $0.text("alias")] })
-        }
-        return files.filter { file in
-            guard file.isYAML, !Kustomization.fileNames.contains(file.name), !OtherTools.isConfiguration(file) else {
-                return false
-            }
-            let keys: Set<String> = charts.isEmpty ? [] : file.topKeys
-            let isInChart: Bool = charts.contains { $0.directory.contains(file) && !$0.mayReadAnyFile }
-            guard has(file) || isInChart && !keys.isEmpty || defaults.contains(where: { !$0.isDisjoint(with: keys) }),
-                !file.hasObjectKeys
-            else { return false }
-            return Chart.leavesUnread(file) || !file.parent.lineage.contains { $0.appending(Chart.fileName).isFile }
-        }
-    }
-
-    /// False if another tool has to decrypt or expand the file before Helm gets it.
-    static func isReadable(_ file: Path) -> Bool {
-        guard !file.topKeys.contains("sops"), let bytes = try? file.read() else { return false }
+    /// False if the file has objects, or if another tool has to decrypt or expand it before Helm gets it.
+    static func suitsHelm(_ file: Path) -> Bool {
+        guard !file.topKeys.contains("sops"), !file.hasObjectKeys, let bytes = try? file.read() else { return false }
         return (try? ConfigurationFile(whole: bytes)) != nil || !TemplateText.explainsSyntaxError(in: bytes)
     }
 
     /// Returns the invalid YAML and the repeated keys.
     ///
-    /// - Parameter deployed: The values files that Flux and Argo CD give to charts from elsewhere.
-    static func notes(
-        in layout: Layout, units: [Unit], deployed: Set<Path>, _ selection: Selection, _ names: PathNames,
-        _ options: RepositoryCheck.Options
-    ) -> [Verdict] {
-        let withObjects: Set<Path> = Set(units.flatMap { $0.entries.map(\.file) }).reduce(into: []) {
-            $0.insert(Path(resolving: $1))
-        }
+    /// - Parameter others: The files in which no object was found.
+    static func notes(among others: [Path], units: [Unit], _ names: PathNames, where isChecked: (Path) -> Bool)
+        -> [Verdict]
+    {
+        // Helm has not parsed the values of a chart from elsewhere.
+        let unparsed = Set(units.filter(\.isRemote).flatMap { $0.release?.values ?? [] })
         let failures: [Verdict] = units.flatMap(\.notes).filter { $0.findings.contains { $0.severity == .error } }
         let failed = Set(failures.map { Path(resolving: $0.origin.file) })
-        let kustomizations: [Kustomization] = units.flatMap(\.kustomizations)
-        let values: [Path] = layout.dataFiles.filter(has) + units.flatMap { $0.release?.values ?? [] } + deployed
-        let files: Set<Path> = Set(values + kustomizations.flatMap(\.patches)).subtracting(withObjects)
-            .union(kustomizations.map(\.file) + layout.charts.all.map(\.file))
-        return files.sorted { $0.description < $1.description }.flatMap { file -> [Verdict] in
-            guard selection.has(file), file.isFile, options.permissions.permitsReading(file), !file.isEncrypted
-            else { return [] }
+        let named: [Path] = units.flatMap { unit in
+            (unit.release?.values ?? []) + unit.kustomizations.flatMap { $0.patches + [$0.file] }
+                + (unit.chart.map { [$0.file, $0.valuesFile] } ?? [])
+        }
+        let small: [Path] = others.filter {
+            isChecked($0) && $0.isYAML && (try? $0.read())?.count ?? 0 < otherFileBytesMax
+        }
+        return Set(named + small).filter { isChecked($0) && $0.isFile && !$0.isEncrypted }.sorted().flatMap {
+            file -> [Verdict] in
             do throws(ConfigurationFile.Problem) {
                 return try ConfigurationFile(at: file).repeatedKeys.map { Verdict(file: names[file], repeated($0)) }
             } catch {
-                let isTemplate: Bool = (try? file.read()).map(TemplateText.explainsSyntaxError) ?? false
-                guard !failed.contains(file), !isTemplate else { return [] }
-                return [.syntax(file: names[file], error, deployed.contains(file) ? .error : .warning)]
+                guard !failed.contains(file), (try? file.read()).map(TemplateText.explainsSyntaxError) != true else {
+                    return []
+                }
+                return [.syntax(file: names[file], error, unparsed.contains(file) ? .error : .warning)]
             }
         }
     }

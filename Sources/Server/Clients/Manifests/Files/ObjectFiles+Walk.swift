@@ -40,8 +40,7 @@ extension ObjectFiles {
             while !walk.links.isEmpty {
                 let root = walk.links.removeFirst()
                 guard root == path || following(root) else { continue }
-                let real = Files.resolved(root)
-                try search(root, real, skipsIgnored ? GitIgnore(above: real) : nil, &walk, entering)
+                try search(root, Files.resolved(root), &walk, entering)
             }
         }
         return walk.files
@@ -49,24 +48,21 @@ extension ObjectFiles {
 
     /// - Parameter real: The absolute path of the directory, without links.
     private mutating func search(
-        _ directory: String, _ real: String, _ outer: GitIgnore?, _ walk: inout Walk, _ entering: DirectoryFilter
+        _ directory: String, _ real: String, _ walk: inout Walk, _ entering: DirectoryFilter
     ) throws(InputError) {
         guard walk.directories.insert(real).inserted else { return }
         let names: [String]
         do throws(FileError) { names = try Files.names(in: directory).sorted() } catch { throw InputError(error) }
         guard entering(directory, names) else { return }
-        let ignore: GitIgnore? = outer?.entering(real, names: names)
         for name in names {
-            guard !name.hasPrefix(".") else {
-                skipped.add(.hidden)
+            if let reason = skipping("\(real)/\(name)") {
+                skipped.add(reason)
                 continue
             }
             let path = directory.hasSuffix("/") ? directory + name : "\(directory)/\(name)"
             let type: mode_t? = try Self.type(of: path)
-            if ignore?.ignores("\(real)/\(name)", isDirectory: type == S_IFDIR) == true {
-                skipped.add(.ignored)
-            } else if type == S_IFDIR {
-                try search(path, "\(real)/\(name)", ignore, &walk, entering)
+            if type == S_IFDIR {
+                try search(path, "\(real)/\(name)", &walk, entering)
             } else if type == S_IFLNK, Files.isDirectory(path) {
                 let target = Files.resolved(path)
                 let isParent = target == "/" || "\(real)/".hasPrefix("\(target)/")

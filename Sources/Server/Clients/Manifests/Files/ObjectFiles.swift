@@ -4,9 +4,11 @@ import Wire
 
 /// Reads objects from files, directories and archives, for every command that takes `-f` or `--from`.
 package struct ObjectFiles {
+    /// Says why the search of a directory skips an entry, by its absolute path.
+    package var skipping: (String) -> SkippedFiles.Reason? = {
+        $0.split(separator: "/").last?.hasPrefix(".") == true ? .hidden : nil
+    }
     package var skipped = SkippedFiles()
-    /// Whether the search of a directory skips what git ignores.
-    package var skipsIgnored: Bool = false
     /// Of the files that are read in directories and archives.
     package var extensions: Set<String> = ["yaml", "yml", "json", "pb", "bin", "gz"]
     /// Whether an archive has the files of ``manifests(at:isRecursive:entering:)``, and each counts as named.
