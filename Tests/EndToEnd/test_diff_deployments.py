@@ -247,32 +247,14 @@ def test_a_kustomization_uses_its_committed_chart(tmp_path):
         assert REMOVED_CLAIM.replace("data", "a-data") in change.objects("--allow-network")
 
 
-def flux_controller(version, *arguments):
-    name = f"kustomize-controller\n  labels: {{app.kubernetes.io/version: {version}}}"
-    return deployment(json.dumps({"name": "manager", "image": "a", "args": arguments}), name=name)
-
-
-GATE = "--feature-gates=StrictPostBuildSubstitutions"
-
-
-@pytest.mark.parametrize(
-    ("controller", "rule"),
-    [
-        (None, "unset-variable?"),
-        (("v2.8.1",), "unset-variable?"),
-        (("v2.10.0",), "unset-variable"),
-        (("v2.8.1", f"{GATE}=true"), "unset-variable"),
-        (("v2.9.0", f"{GATE}=false"), "unset-variable?"),
-    ],
-)
-def test_an_unset_variable_is_an_error_only_if_flux_is_known_to_reject_it(tmp_path, controller, rule):
+def test_an_unset_variable_is_an_error(tmp_path):
     script = "run ${REGION} ${EMPTY} ${TARGET}/daily ${DAYS:=7} ${ZONE:=${OTHER}} $${HOME} $PWD"
     files = {
         "cluster/backup.yaml": flux("backup", "backup", postBuild={"substitute": {"REGION": "north", "EMPTY": ""}}),
         "backup/script.yaml": manifest("ConfigMap", "backup", f"data: {{run: '{script}'}}"),
     }
-    repository = Repository(tmp_path, files | ({"flux/all.yaml": flux_controller(*controller)} if controller else {}))
-    assert found(repository) == [f"backup/script.yaml:1 {rule}"]
+    repository = Repository(tmp_path, files)
+    assert found(repository) == ["backup/script.yaml:1 unset-variable"]
     [message] = (one["message"] for one in repository.report["findings"] if one["rule"] == "unset-variable")
     assert "Kustomization backup does not set ${OTHER}, ${TARGET} of ConfigMap backup" in message
 
@@ -322,12 +304,14 @@ def test_flux_gets_every_yaml_file_below_its_path(tmp_path, files, line):
 @pytest.mark.parametrize("generator", [{"clusters": {}}, {"list": {"elements": [{"a": "b"}]}}])
 def test_the_missing_path_of_an_application_set_is_an_error(tmp_path, generator):
     template = {"metadata": {"name": "a"}, "spec": {"source": {"repoURL": URL, "path": "gone"}}}
-    files = {".git/config": f"url = {URL}", "a.yaml": custom("ApplicationSet", "a", generators=[generator], template=template)}
+    applications = custom("ApplicationSet", "a", generators=[generator], template=template)
+    files = {".git/config": f"url = {URL}", "a.yaml": applications}
     assert "a.yaml:5 missing-path" in found(Repository(tmp_path, files))
 
 
 def test_what_cannot_have_changed_is_not_listed(tmp_path):
-    old = {"a.yaml": service(), "broken.yaml": "a: [", "other.yaml": "a: 1", "ytt.yaml": "a: #@ a", "b/b.yaml": remote(URL, "1.0.0")}
+    old = {"a.yaml": service(), "broken.yaml": "a: [", "other.yaml": "a: 1", "ytt.yaml": "a: #@ a"}
+    old["b/b.yaml"] = remote(URL, "1.0.0")
     edits = {"a.yaml": service(port=81), "other.yaml": "{a: 1} # text", "ytt.yaml": "a: #@ b"}
     edits["b/b.yaml"] = old["b/b.yaml"].replace('{"source', '{"project": "a", "source')
     lines = [line for line in Change(tmp_path, old, edits).diff().stdout.splitlines() if line.startswith("?")]

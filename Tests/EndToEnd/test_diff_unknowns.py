@@ -156,3 +156,29 @@ def test_a_pattern_does_not_depend_on_the_whole_repository(tmp_path, pattern, fi
     change = Change(tmp_path, old, {file: "a: 2"})
     is_input = file != "README.md"
     assert change.objects(status=int(is_input)) == [] and ("a/set.yaml" in change.uncompared()) == is_input
+
+
+@pytest.mark.parametrize(("names", "is_known"), [(["own", "cluster"], False), (["cluster", "own"], True)])
+def test_a_variable_that_the_cluster_may_override_is_unknown(tmp_path, names, is_known):
+    sources = [{"kind": "ConfigMap", "name": name} for name in names]
+    files = {
+        "cluster/web.yaml": flux("web", "web", postBuild={"substituteFrom": sources}),
+        "cluster/own.yaml": manifest("ConfigMap", "own", "data: {A: a}"),
+        "web/web.yaml": deployment("{name: web, image: '${A}'}"),
+    }
+    assert found(tmp_path, files) == ([] if is_known else ["cluster/web.yaml:1 not-rendered?"])
+
+
+@pytest.mark.parametrize("path", ["gone", "."])
+def test_a_source_that_may_be_another_repository_is_not_compared(tmp_path, path):
+    old = {"cluster/a.yaml": flux("a", "web"), "cluster/b.yaml": flux("b", "web"), "web/a.yaml": service()}
+    change = Change(tmp_path, old, {"cluster/b.yaml": flux("b", path)})
+    assert change.objects() == ["changed Kustomization b: spec.path"] and "cluster/b.yaml" in change.uncompared()
+
+
+def test_a_directory_that_flux_deploys_need_not_be_listed(tmp_path):
+    files = {"kustomization.yaml": "resources: [a]", "a/kustomization.yaml": "resources: [b.yaml]"}
+    files["a/b.yaml"] = flux("b", "b")
+    for name in "bc":
+        files |= {f"{name}/kustomization.yaml": "resources: [web.yaml]", f"{name}/web.yaml": service()}
+    assert found(tmp_path, files) == ["c/kustomization.yaml:1 unlisted-file?"]

@@ -120,7 +120,8 @@ def test_plain_files_are_hidden_one_by_one(tmp_path):
 
 @pytest.mark.parametrize("hash_name", ["sha1", "sha256"])
 def test_an_edit_is_printed_once_it_is_staged(tmp_path, hash_name):
-    repository = Repository(tmp_path, {".gitattributes": "* text eol=crlf", "a.yaml": copy("SHOWN").replace("\n", "\r\n")})
+    text = copy("SHOWN").replace("\n", "\r\n")
+    repository = Repository(tmp_path, {".gitattributes": "* text eol=crlf", "a.yaml": text})
     (repository.root / ".git/HEAD").unlink()
     git(repository.root, "init", "-q", f"--object-format={hash_name}")
     repository.flags = {}

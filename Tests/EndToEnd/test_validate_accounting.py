@@ -37,6 +37,11 @@ def test_a_yaml_file_is_skipped_only_if_it_cannot_have_values_or_objects(tmp_pat
     assert checkout.findings(".") == ["web/files/a.yaml:1 unchecked-file"]
 
 
+def test_values_in_json_are_found(tmp_path):
+    checkout = Checkout(tmp_path, {**chart("web"), "values.json": '{"port": 80000}', "data.json": '{"a": 1}'})
+    assert checkout.findings(".") == ["values.json:1 unchecked-file"]
+
+
 def test_defaults_that_are_invalid_alone_are_not_checked(tmp_path):
     checkout = Checkout(tmp_path, {**chart("web", "a: 1"), "web/values-live.yaml": "port: 81"})
     assert checkout.run(".").returncode == 1 and checkout.run(".", "--no-fail-on-unchecked").returncode == 0

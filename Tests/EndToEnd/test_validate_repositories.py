@@ -105,6 +105,7 @@ spec:
     )
     expected = [
         "boat.yaml:7 unknown-field",
+        "guess.yaml:7 wrong-type",
         "secret.yaml:4 invalid-value",
         "web.yaml:9 invalid-value",
     ]
@@ -114,18 +115,19 @@ spec:
         assert [line for line in found if not line.endswith(" placeholder?")] == sorted(mistakes)
         assert {line.split(".")[0] for line in found if line.endswith(" placeholder?")} == unchecked
 
-    check(expected, {"boat", "guess", "service", "web"})
+    check(expected, {"boat", "service", "web"})
     write(repository.root, {".martlet.yaml": "variables: {COUNT: -1, SAILS: 3, APP: web, SIZE: 2}"})
-    check([*expected, "boat.yaml:6 invalid-value", "web.yaml:7 invalid-value"], {"guess", "service", "web"})
+    check([*expected, "boat.yaml:6 invalid-value", "web.yaml:7 invalid-value"], {"service", "web"})
 
 
 def test_a_patch_of_flux_may_set_a_required_field(tmp_path):
     patch = {"target": {"kind": "Service", "name": "a"}, "patch": service("_")}
     spec = {"sourceRef": {"kind": "OCIRepository", "name": "a"}, "path": "apps", "patches": [patch]}
+    version = "kustomize.toolkit.fluxcd.io/v1"
     repository = Repository(
         tmp_path,
         {
-            "flux.yaml": manifest("Kustomization", "all", f"spec: {json.dumps(spec)}", "kustomize.toolkit.fluxcd.io/v1"),
+            "flux.yaml": manifest("Kustomization", "all", f"spec: {json.dumps(spec)}", version),
             "apps/a.yaml": manifest("Service", "a", "spec: {}"),
             "apps/b.yaml": manifest("ConfigMap", "B"),
             "other/a.yaml": manifest("Service", "a", "spec: {}"),

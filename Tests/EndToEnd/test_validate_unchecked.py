@@ -104,7 +104,8 @@ def test_the_update_of_an_included_overlay_is_checked(tmp_path):
 def test_an_incomplete_file_below_a_kustomization_is_not_checked(tmp_path, name, spec, found, status):
     files = {"app/kustomization.yaml": "resources: [web.yaml]", "app/web.yaml": service()}
     names = "ab" if found == "unchecked-file" else "a"
-    checkout = Checkout(tmp_path, {**files, name: "---\n".join(manifest("Service", one, f"spec: {spec}") for one in names)})
+    files[name] = "---\n".join(manifest("Service", one, f"spec: {spec}") for one in names)
+    checkout = Checkout(tmp_path, files)
     assert [line.split()[1] for line in checkout.findings(".")] == [found]
     done = checkout.run(".")
     assert done.returncode == status
@@ -144,7 +145,7 @@ def test_a_stray_document_is_an_error(tmp_path):
     assert checkout.diff().returncode != 0
 
 
-@pytest.mark.parametrize("text", ["${NAME}", "$(NAME)", "<name>"])
+@pytest.mark.parametrize("text", ["${NAME}", "${NAME/a/b}"])
 def test_a_rejected_placeholder_is_not_checked(tmp_path, text):
     checkout = Checkout(tmp_path, {"a.yaml": service(f"a-{text}", "${PORT}"), ".martlet.yaml": "variables: {PORT: 80}"})
     assert checkout.findings(".") == ["a.yaml:4 placeholder"]
@@ -152,3 +153,17 @@ def test_a_rejected_placeholder_is_not_checked(tmp_path, text):
     assert checkout.findings(".", "--no-fail-on-unchecked") == ["a.yaml:4 placeholder?"]
     write(checkout.root, {"a.yaml": service("a", "${PORT}")})
     assert checkout.findings(".") == []
+
+
+@pytest.mark.parametrize("lacks", ["git", "a repository"])
+def test_without_git_ignored_files_are_checked(tmp_path, lacks):
+    checkout = Checkout(tmp_path, {".gitignore": "out/", "a.yaml": service(), "out/a.yaml": service(port=-1)})
+    done = checkout.run(".")
+    assert done.returncode == 0 and "warning:" not in done.stderr
+    options = {"path": ""} if lacks == "git" else {}
+    if not options:
+        (checkout.root / ".git").rename(tmp_path / "git")
+    done = checkout.run(".", **options)
+    assert done.returncode == 1 and "out/a.yaml:7" in done.stdout and ".gitignore has no effect" in done.stderr
+    write(checkout.root, {".martlet.yaml": "exclude: [out/]"})
+    assert checkout.run(".", **options).returncode == 0

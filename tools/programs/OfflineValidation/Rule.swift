@@ -56,7 +56,7 @@ package enum Rule: String, CaseIterable, Sendable {
         case .unlistedFile: "A manifest or a directory is not listed in its kustomization"
         case .outsideFile: "A kustomization names a file outside its directory"
         case .uncheckedFile: "A file leads to no checked object"
-        case .placeholder: "A value is invalid, but looks like a placeholder"
+        case .placeholder: "A value is invalid, but has a variable"
         case .unsetVariable: "A variable of Flux has neither a value nor a default"
         case .unknownKind: "The kind or its API version does not exist"
         case .missingSchema: "A custom resource has no definition or schema"

@@ -51,6 +51,7 @@ package struct RepositoryCheck {
         var options: Options = options
         await options.tracked.add(around: paths + options.previous, environment: options.environment)
         let directories: [Path] = PathNames(paths).directories
+        options.tracked.warnAboutPatterns(in: directories)
         guard options.previous.count == 1, Files.isDirectory(options.previous[0]), !directories.isEmpty else {
             return try await run(paths, without: options.previous, options)
         }
@@ -250,10 +251,7 @@ package struct RepositoryCheck {
         let earlier = updates.first ?? [:]
         let included: [Manifest] = unit.manifests.filter { !results.excludes($0.origin.file, object: $0.identity) }
         try await definitions.provide(for: included + shared + updates.flatMap(\.values), in: unit.directory)
-        // A script can replace text in a values file, but not in Helm's output. A named file is about to be applied.
-        let check = ClusterCheck(
-            validator: validator, namespace: namespace, variables: options.settings.variables,
-            guesses: (unit.release == nil || unit.release?.origin == .environment) && !unit.isNamed)
+        let check = ClusterCheck(validator: validator, namespace: namespace, variables: options.settings.variables)
         var verdicts: [Verdict] = try await check.verdicts(
             for: unit.entries + shared.map { .success($0) }, previous: earlier)
         for round in updates.dropFirst() where !round.isEmpty {

@@ -10,8 +10,6 @@ struct ClusterCheck {
     let validator: Validator
     let namespace: String?
     let variables: [String: String]
-    /// Whether text that only looks like a placeholder counts as one.
-    let guesses: Bool
 
     /// Returns a verdict for each entry.
     ///
@@ -24,9 +22,7 @@ struct ClusterCheck {
         var substitutions: [Int: Substitution] = [:]
         for case (let index, .success(let manifest)) in entries.enumerated()
         where !verdicts[index].findings.isEmpty || !variables.isEmpty && manifest.bytes.contains(UInt8(ascii: "$")) {
-            // The descriptions and rules of a definition have text that looks like placeholders.
-            let isDefinition: Bool = manifest.identity.qualifiedKind == Definition.qualifiedKind
-            substitutions[index] = Substitution(manifest, variables: variables, guesses: guesses && !isDefinition)
+            substitutions[index] = Substitution(manifest, variables: variables)
         }
         guard !substitutions.isEmpty else { return verdicts }
         let needed: [(index: Int, manifest: Manifest)] = Self.needed(entries, verdicts, for: Set(substitutions.keys))

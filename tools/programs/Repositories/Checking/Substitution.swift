@@ -8,7 +8,6 @@ struct Substitution {
     private struct Field {
         let path: String
         let isUnknown: Bool
-        let isGuess: Bool
         let isEncrypted: Bool
         /// How many types the server has rejected for the field.
         var attempts = 0
@@ -16,7 +15,6 @@ struct Substitution {
 
     private let original: Manifest
     private let variables: [String: String]
-    private let guesses: Bool
     /// By their paths in the form of ``normalized(_:)``.
     private var fields: [String: Field] = [:]
 
@@ -27,12 +25,9 @@ struct Substitution {
     static let withoutStandIns = 2
 
     /// Returns nil if the object has no placeholder.
-    ///
-    /// - Parameter guesses: Whether text that only looks like a placeholder counts.
-    init?(_ manifest: Manifest, variables: [String: String], guesses: Bool) {
+    init?(_ manifest: Manifest, variables: [String: String]) {
         original = manifest
         self.variables = variables
-        self.guesses = guesses
         _ = applied(variant: 0)
         if fields.isEmpty { return nil }
     }
@@ -109,9 +104,8 @@ struct Substitution {
         }
     }
 
-    /// Text that only looks like a placeholder is left out, since it is usually a variable of the container.
     private func unknownValues(in manifest: Manifest) -> [ArraySlice<UInt8>] {
-        Placeholder.all(in: manifest.bytes).filter { !$0.isGuess && $0.variable.flatMap { variables[$0] } == nil }
+        Placeholder.all(in: manifest.bytes).filter { $0.variable.flatMap { variables[$0] } == nil }
             .map { manifest.bytes[$0.range] }
     }
 
@@ -133,10 +127,8 @@ struct Substitution {
         return causes.map { field, line in
             Finding(
                 rule: .placeholder, severity: .warning, line: line, field: field.path,
-                message: "\(field.path): the value is invalid, but looks like a placeholder",
-                suggestion: field.isGuess
-                    ? "replace it, or exclude the rule placeholder in \(RepositorySettings.fileName)"
-                    : "give the variable a value under variables in \(RepositorySettings.fileName)")
+                message: "\(field.path): the value is invalid, but has a variable",
+                suggestion: "give the variable a value under variables in \(RepositorySettings.fileName)")
         }
     }
 
@@ -146,14 +138,12 @@ struct Substitution {
         case .map(let map):
             let entries: [(key: String, value: Value)] = map.entries.map { entry in
                 let inner: String = path.isEmpty ? entry.key : "\(path).\(entry.key)"
-                let key: String = replaced(text: entry.key, at: inner, variant, guesses: false) ?? entry.key
+                let key: String = replaced(text: entry.key, at: inner, variant) ?? entry.key
                 return (key, replaced(entry.value, at: inner, variant))
             }
             return .map(ValueMap(entries))
         case .string(let written):
-            guard
-                let text = replaced(text: written, at: path, variant, guesses: guesses && !written.utf8.contains(0x0a)),
-                let field = fields[Self.normalized(path)]
+            guard let text = replaced(text: written, at: path, variant), let field = fields[Self.normalized(path)]
             else { return value }
             guard field.attempts > 0 else { return .string(text) }
             guard field.isUnknown else {
@@ -166,11 +156,9 @@ struct Substitution {
     }
 
     /// Returns nil if the text has no placeholder.
-    private mutating func replaced(text: String, at path: String, _ variant: Int, guesses: Bool) -> String? {
+    private mutating func replaced(text: String, at path: String, _ variant: Int) -> String? {
         let bytes = Array(text.utf8)
-        let placeholders: [Placeholder] = Placeholder.all(in: bytes).filter {
-            !$0.isGuess || guesses
-        }
+        let placeholders: [Placeholder] = Placeholder.all(in: bytes)
         guard !placeholders.isEmpty else { return nil }
         var result: [UInt8] = []
         var position = 0
@@ -185,9 +173,7 @@ struct Substitution {
         let key: String = Self.normalized(path)
         fields[key] =
             fields[key]
-            ?? Field(
-                path: path, isUnknown: isUnknown, isGuess: placeholders.allSatisfy(\.isGuess),
-                isEncrypted: text.hasPrefix("ENC["))
+            ?? Field(path: path, isUnknown: isUnknown, isEncrypted: text.hasPrefix("ENC["))
         return String(decoding: result + bytes[position...], as: UTF8.self)
     }
 

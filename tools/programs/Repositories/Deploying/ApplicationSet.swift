@@ -33,13 +33,15 @@ struct ApplicationSet {
         }
     }
 
+    /// Those of the template.
+    var sources: [ValueMap] { spec.maps("template", "spec", "sources") + [spec.map("template", "spec", "source")] }
+
     /// The directories of the repository below which the Applications can have their sources.
     var directories: [String] {
-        let template: ValueMap = spec.map("template", "spec")
         let searched: [String] = spec.maps("generators").flatMap { $0.maps("git", "directories") }.map {
             Placeholder.fixedPart(of: $0.text("path"))
         }
-        let paths: [String] = (template.maps("sources") + [template.map("source")]).compactMap { $0["path"]?.asString }
+        let paths: [String] = sources.compactMap { $0["path"]?.asString }
         return paths.map(Placeholder.fixedPart).flatMap { $0.isEmpty && !searched.isEmpty ? searched : [$0] }
     }
 

@@ -88,17 +88,11 @@ extension DeployedSource {
     private mutating func readVariables(_ postBuild: ValueMap) {
         leaveOutKeys(of: postBuild, at: "spec.postBuild", otherThan: "substitute substituteFrom")
         var variables = FluxVariables()
-        variables.isStrict = context.written.hasStrictFlux
         for reference in postBuild.maps("substituteFrom") {
             guard let found = object(reference), let content = found.content else {
                 variables.areComplete = false
-                // An object of the repository may override the earlier values.
-                if let wanted = deployment.unresolved.last,
-                    context.written.mayEdit(wanted)
-                        || context.written.all(ofKind: wanted.kind).contains(where: { $0.identity.name == wanted.name })
-                {
-                    variables.values = [:]
-                }
+                // The object may override each earlier value.
+                variables.values = [:]
                 continue
             }
             let isWithheld: Bool = found.isEncrypted || found.identity.kind == "Secret"

@@ -51,8 +51,11 @@ struct DeployedSource {
             for gap in set.gaps.sorted() { deployed.leaveOut(gap, at: "spec.generators") }
             deployed.deployment.inputs = set.directories.map { context.deployments.root.appending("./\($0)") }
             deployed.addInputs(namedIn: deployed.spec)
-            for path in context.deployments.paths(of: manifest)
-            where !path.exists && context.options.permissions.permitsReading(path) && !path.isInEmptySubmodule {
+            for given in set.sources where !given.text("path").isEmpty && !Placeholder.isIn(given.text("path")) {
+                let path: Path = context.deployments.root.appending("./" + given.text("path"))
+                guard !path.exists, context.deployments.has(path, in: Deployments.source(given)),
+                    deployed.permissions.permitsReading(path), !path.isInEmptySubmodule
+                else { continue }
                 deployed.rejectMissing(path, at: "spec.template")
             }
             return set.applications.map { DeployedSource($0, declaredBy: manifest, context).applicationSources }
@@ -91,8 +94,9 @@ struct DeployedSource {
     /// Sets ``directory`` to a path of this repository. Returns whether that can be rendered.
     mutating func enter(_ text: String, of origin: Deployments.Source?, at field: String) -> Bool {
         let path: Path = deployments.root.appending("./\(Placeholder.fixedPart(of: text))")
-        if origin.map(deployments.owns) != true {
-            leaveOut("its source is " + (origin == nil ? "an artifact" : "another revision or repository"), at: field)
+        if origin.map({ deployments.has(path, in: $0) }) != true {
+            let other = "may be another revision or repository"
+            leaveOut("its source " + (origin == nil ? "is an artifact" : other), at: field)
             // An artifact can be built from this checkout, and another revision gets its changes later.
             if origin.map(deployments.isForeign) != true, permissions.permitsReading(path), path.isDirectory {
                 deployment.inputs.append(path.resolved)

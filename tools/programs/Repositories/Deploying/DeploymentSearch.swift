@@ -12,7 +12,7 @@ struct DeploymentSearch {
         let definition: [Value]
     }
 
-    let written: WrittenObjects
+    private let written: WrittenObjects
     /// The units of the layout whose files are deployed.
     private(set) var replaced: Set<Unit.ID> = []
     /// The units of the layout whose deployments another unit leads to as well.
@@ -65,7 +65,7 @@ struct DeploymentSearch {
         try await follow { unit, deploys in deploys && unit.release?.isFallback != true }
         try await follow { unit, _ in unit.release?.isFallback != true }
         try await follow { _, deploys in deploys }
-        repeat { try await follow { _, _ in true } } while try addDeployments(withUnavailable: true)
+        try await follow { _, _ in true }
     }
 
     /// Selects and renders further units. Returns whether there were any.
@@ -97,7 +97,7 @@ struct DeploymentSearch {
     /// Renders the units that are due, and all that they lead to.
     private mutating func follow(_ isDue: (Unit, _ deploys: Bool) -> Bool) async throws {
         while true {
-            _ = try addDeployments(withUnavailable: false)
+            try addDeployments()
             var charts: Set<Path> = []
             let needsKinds: Bool = all.contains { $0.isSelected && $0.manifests.contains(where: \.identity.isCustom) }
             let pending: [Int] = all.indices.filter { index in
@@ -131,26 +131,25 @@ struct DeploymentSearch {
 
     private func isNamed(_ path: Path) -> Bool { renderer.names.directories.contains { $0.contains(path) } }
 
-    /// Returns whether there are new ones.
-    ///
-    /// - Parameter withUnavailable: False while further objects can show that a source is this repository.
-    private mutating func addDeployments(withUnavailable: Bool) throws(RepositoryError) -> Bool {
+    private mutating func addDeployments() throws(RepositoryError) {
         let count: Int = found.count
         let parents: [Unit] = all.filter { unit in
             !followed.contains(unit.id) && !repeated.contains(unit.ancestors.first ?? unit.id) && graph.isApplied(unit)
                 && unit.manifests.contains { Deployments.kinds.contains($0.identity.qualifiedKind) }
         }
-        guard !parents.isEmpty else { return false }
-        let byRoot: [Path: Deployments] = Deployments.byRoot(
-            of: all, written, options.permissions, base: renderer.names.base)
+        var byRoot: [Path: Deployments] = [:]
         for parent in parents {
-            guard let deployments = options.permissions.root(of: parent.directory).flatMap({ byRoot[$0] }) else {
-                continue
-            }
+            guard let limit = options.permissions.root(of: parent.directory) else { continue }
+            // Without git, the named directory is the repository.
+            let isWhole: Bool = options.permissions.repositories.contains(limit) || !limit.contains(renderer.names.base)
+            let root: Path = isWhole ? limit : renderer.names.base
+            let deployments: Deployments =
+                byRoot[root] ?? Deployments(root: root, all.filter { root.contains($0.directory) }, written)
+            byRoot[root] = deployments
             let above: [Manifest] = all.filter { parent.ancestors.contains($0.id) }.reversed().flatMap(\.manifests)
             let context = DeployedSource.Context(
                 deployments: deployments, neighbors: parent.manifests + above, written: written, options: options)
-            addDeployments(of: parent, context, withUnavailable: withUnavailable)
+            addDeployments(of: parent, context)
             guard found.count <= Self.deploymentsMax else {
                 throw RepositoryError(
                     .invalidInput,
@@ -159,21 +158,16 @@ struct DeploymentSearch {
             }
         }
         if found.count > count { findReplaced() }
-        return found.count > count
     }
 
-    private mutating func addDeployments(of parent: Unit, _ context: DeployedSource.Context, withUnavailable: Bool) {
+    private mutating func addDeployments(of parent: Unit, _ context: DeployedSource.Context) {
         followed.insert(parent.id)
         for manifest in parent.manifests where Deployments.kinds.contains(manifest.identity.qualifiedKind) {
             guard !options.settings.excludes(Path(resolving: manifest.origin.file), object: manifest.identity) else {
                 continue
             }
             for (number, deployed) in DeployedSource.all(of: manifest, context).flatMap({ $0.enumerated() }) {
-                if case .unavailable? = deployed.source, !withUnavailable {
-                    followed.remove(parent.id)
-                } else {
-                    add(deployed, number: number, declaredBy: manifest, in: parent)
-                }
+                add(deployed, number: number, declaredBy: manifest, in: parent)
             }
         }
     }

@@ -16,8 +16,6 @@ struct FluxVariables: Sendable {
     var withheld: Set<String> = []
     /// False if the cluster may have further variables.
     var areComplete = true
-    /// Whether the repository's Flux is known to fail at an unset variable.
-    var isStrict: Bool = false
 
     private static let switchKey = "kustomize.toolkit.fluxcd.io/substitute"
     private static let addedBytesMax: Int = 256 << 20

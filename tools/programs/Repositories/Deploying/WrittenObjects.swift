@@ -10,11 +10,7 @@ final class WrittenObjects {
         $0.mentions("patch", "Patch", "fieldPaths", "configMapGenerator", "secretGenerator")
     }.flatMap { (try? ConfigurationFile(at: $0))?.maps ?? [] }.flatMap { WrittenObjects.targets(in: $0) }
 
-    private(set) lazy var hasStrictFlux: Bool = UnsetVariables.areRejected(by: self)
-
     init(_ files: [Path]) { self.files = files }
-
-    func mention(_ text: String) -> Bool { files.contains { $0.mentions(text) } }
 
     func all(ofKind kind: String) -> [Manifest] {
         if let known = byKind[kind] { return known }

@@ -19,6 +19,7 @@ package struct RepositoryDiff {
     ) async throws -> DiffReport {
         var options: RepositoryCheck.Options = options
         await options.tracked.add(around: paths, environment: options.environment)
+        options.tracked.warnAboutPatterns(in: PathNames(paths).directories)
         return try await EarlierVersion.using(previous, of: paths.map { Path(resolving: $0) }, options) { version in
             try await RepositoryDiff(paths, version).run()
         }

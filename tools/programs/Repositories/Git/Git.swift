@@ -13,8 +13,8 @@ struct Git {
         "core.hooksPath=/dev/null", "core.fsmonitor=false", "core.sparseCheckout=false", "core.splitIndex=false",
     ]
 
-    /// Returns the paths that `git ls-files` lists, relative to the root. There are none if git is missing or fails.
-    func files(_ options: String...) async -> [String] { await names(["ls-files", "-z"] + options) ?? [] }
+    /// Returns the paths that `git ls-files` lists, relative to the root. Nil if git is missing or fails.
+    func files(_ options: String...) async -> [String]? { await names(["ls-files", "-z"] + options) }
 
     /// Whether a pattern ignores every new file in a directory.
     func ignoresContent(of directory: Path) async -> Bool {

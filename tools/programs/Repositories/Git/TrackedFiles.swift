@@ -2,11 +2,20 @@ import Encodings
 import Manifests
 import PKI
 import Posix
+import Synchronization
 
 /// What git has and what it ignores. Whoever reads the repository knows its content, so that may be printed.
 struct TrackedFiles: Sendable {
+    /// The IDs that git would give a file. They are needed for each of its objects.
+    private final class FileIDs: Sendable {
+        let known = Mutex<[Path: [String]]>([:])
+    }
+
     /// The IDs of the files in the indexes, and in the compared commit.
     private var blobs: Set<String> = []
+    private let ids = FileIDs()
+    /// The work trees that git has listed.
+    private var roots: Set<Path> = []
     /// The tracked files and directories whose names begin with a dot.
     private var hidden: Set<Path> = []
     /// A directory stands for its content.
@@ -14,7 +23,9 @@ struct TrackedFiles: Sendable {
 
     /// Adds a work tree and its submodules.
     mutating func add(from git: Git) async {
-        for entry in await git.files("--stage") {
+        guard let entries = await git.files("--stage") else { return }
+        roots.insert(git.root)
+        for entry in entries {
             // The mode, the ID, the stage, a tab and the path.
             blobs.insert(String(entry.dropFirst(7).prefix(while: \.isHexDigit)))
             let isSubmodule: Bool = entry.hasPrefix("160000")
@@ -25,7 +36,7 @@ struct TrackedFiles: Sendable {
                 await add(from: Git(root: path, environment: git.environment))
             }
         }
-        let names: [String] = await git.files("--others", "--ignored", "--exclude-standard", "--directory")
+        let names: [String] = await git.files("--others", "--ignored", "--exclude-standard", "--directory") ?? []
         ignored.formUnion(names.map(git.root.appending))
     }
 
@@ -39,6 +50,16 @@ struct TrackedFiles: Sendable {
                 guard await git.ignoresContent(of: place) else { continue }
                 ignored = ignored.filter { $0 == place || !place.contains($0) }
             }
+        }
+    }
+
+    /// Warns about each `.gitignore` that git has not read, since it is missing or does not accept the directory.
+    func warnAboutPatterns(in directories: [Path]) {
+        for root in Set(directories.map { $0.gitRoot ?? $0 }).subtracting(roots).sorted()
+        where root.appending(".gitignore").isFile {
+            LogOutput.writeLine(
+                "warning: `git ls-files` does not work in \(root), so its .gitignore has no effect: "
+                    + "set up git there, or exclude those paths in \(RepositorySettings.fileName)")
         }
     }
 
@@ -56,14 +77,19 @@ struct TrackedFiles: Sendable {
 
     /// Whether git has the bytes of a file, apart from its line endings. An edit or a filter changes them.
     func contains(_ file: Path) -> Bool {
-        guard !blobs.isEmpty, file.isFile, let bytes = try? Files.read(file.description) else { return false }
-        return has(blob: bytes) || has(blob: bytes.replacing([0x0d, 0x0a], with: [0x0a]))
+        guard !blobs.isEmpty, file.isFile else { return false }
+        let own: [String] = ids.known.withLock { $0[file] } ?? Self.ids(of: file)
+        ids.known.withLock { $0[file] = own }
+        return own.contains(where: blobs.contains)
     }
 
-    private func has(blob content: [UInt8]) -> Bool {
-        let object: [UInt8] = Array("blob \(content.count)\0".utf8) + content
-        return blobs.contains(Hexadecimal.encode(SHA1.digest(object)))
-            || blobs.contains(Hexadecimal.encode(SHA256.digest(object)))
+    /// A file that cannot be read has none.
+    private static func ids(of file: Path) -> [String] {
+        guard let bytes = try? Files.read(file.description) else { return [] }
+        let forms: [[UInt8]] = [bytes] + (bytes.contains(0x0d) ? [bytes.replacing([0x0d, 0x0a], with: [0x0a])] : [])
+        return forms.map { Array("blob \($0.count)\0".utf8) + $0 }.flatMap {
+            [Hexadecimal.encode(SHA1.digest($0)), Hexadecimal.encode(SHA256.digest($0))]
+        }
     }
 
     /// Returns a file that the rendering of a unit can read, and whose content git does not have.

@@ -48,7 +48,12 @@ extension Renderer {
             unit.entries[index] = .success(deployment.completed(manifest, missing: &missing))
             unknown.formUnion(missing.unknown)
             guard !missing.unset.isEmpty else { continue }
-            let finding = UnsetVariables.finding(missing.unset, in: manifest, of: deployment)
+            let variables: String = missing.unset.sorted().map { "${\($0)}" }.joined(separator: ", ")
+            let finding: Finding = manifest.finding(
+                .unsetVariable, .error,
+                "\(deployment.title) does not set \(variables) of \(manifest.identity.title), "
+                    + "so Flux 2.9 fails, and earlier versions use empty text",
+                suggestion: "set the variable or give it a default; in a script, begin it with $$")
             let verdict = Verdict(origin: manifest.origin, identity: nil, findings: [finding])
             unit.notes.append(SourceMap(unit, names).located(verdict, of: manifest))
         }

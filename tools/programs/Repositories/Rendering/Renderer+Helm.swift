@@ -86,18 +86,12 @@ extension Renderer {
         case .requiredValue where file.mentions(".Capabilities.APIVersions", "lookup "):
             let remedy = "if the chart needs APIs, name them under charts in \(RepositorySettings.fileName)"
             return Withheld(message, remedy: remedy)
-        case .unsetValue(let keys) where release.isBare:
-            // A key that no file of the repository has is misspelled, or was removed.
-            if keys.first == "global" || !chart.valuesFile.exists || keys.allSatisfy(isSetSomewhere) {
-                return Withheld(message, remedy: remedy, needsValues: true)
-            }
-            suggestion = remedy
+        case .unsetValue where release.isOverridden: return Withheld(message, remedy: remedy, needsValues: true)
+        case .unsetValue where release.isBare: suggestion = remedy
         default: break
         }
         return Broken(findings: [.error(.buildFailed, file: names[file], line: line, message.summary, suggestion)])
     }
-
-    private func isSetSomewhere(_ key: String) -> Bool { dataFiles.contains { $0.mentions("\(key):", "\"\(key)\"") } }
 
     private func place(of message: ToolMessage, in chart: Chart, _ release: Release) -> (Path, Int) {
         for (name, line) in message.templates {

@@ -32,8 +32,6 @@ struct Renderer: Sendable {
     let variables: [String: String]
     let charts: LocalCharts
     let cache: ChartCache
-    /// The YAML and JSON files of the repository, other than templates.
-    let dataFiles: [Path]
     private let options: RepositoryCheck.Options
     private let sandbox: RenderSandbox
 
@@ -47,7 +45,6 @@ struct Renderer: Sendable {
         variables = options.settings.variables
         charts = layout.charts
         cache = options.chartCache
-        dataFiles = layout.dataFiles
         self.options = options
         let programs: [String] = ["helm", "kustomize", "kubectl"].compactMap { Self.find($0, in: options.environment) }
         sandbox = RenderSandbox(options.permissions, programs: programs, environment: options.environment)

@@ -15,8 +15,8 @@ struct ToolMessage: Error {
         case version
         /// The chart asks for a value, with `required`, `fail` or its schema.
         case requiredValue
-        /// A template needs a value that is not set. Has the keys that lead to it.
-        case unsetValue([String])
+        /// A template needs a value that is not set.
+        case unsetValue
         /// A named template, or the object that a patch or a replacement refers to, does not exist.
         case missingPart
     }
@@ -69,10 +69,9 @@ struct ToolMessage: Error {
         if isAboutSchema { return .broken }
         if has("specifications of the schema") { return hasOnlyEmptyValues ? .requiredValue : .broken }
         // If `.Values` itself is nil, the template is in another scope.
-        if let key = topValue, !keys.dropFirst().contains(key), text.hasSuffix("{}.\(key)") { return .broken }
-        if has("nil pointer evaluating") { return .unsetValue(keys.dropLast()) }
+        if let key = topValue, !path.dropFirst(2).contains(key), text.hasSuffix("{}.\(key)") { return .broken }
         if has("got interface {}", "invalid value; expected", "untyped nil", "nil pointer", "<nil>", "zero Value") {
-            return .unsetValue(keys)
+            return .unsetValue
         }
         let isMissing: Bool = has(
             "no template \"", "\" not defined", ".Subcharts.", "no matches for", "no resource matches",
@@ -120,9 +119,7 @@ struct ToolMessage: Error {
     func has(_ parts: String...) -> Bool { parts.contains { text.contains($0) } }
 
     /// The first key of the innermost expression, if that reads the chart's values.
-    var topValue: String? { path.first == "Values" ? keys.first : nil }
-
-    private var keys: [String] { path.first == "Values" ? Array(path.dropFirst()) : path }
+    var topValue: String? { path.first == "Values" ? path.dropFirst().first : nil }
 
     /// The fields of the innermost expression, such as `at <.Values.image.tag>`.
     private var path: [String] {

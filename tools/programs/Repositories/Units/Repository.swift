@@ -16,8 +16,6 @@ struct Repository {
     let graph: IncludeGraph
     /// The files that have objects, also those of other tools.
     private var objectFiles: Set<Path> = []
-    /// The files that the documents of test tools name.
-    private var testFiles: Set<Path> = []
     private(set) var unlisted: [IncludeGraph.Unlisted] = []
     /// Findings that belong to no unit.
     private(set) var notes: [Verdict] = []
@@ -63,7 +61,6 @@ struct Repository {
         units += surroundings?.units ?? []
         for index in units.indices { units[index].isSelected = selection.has(units[index]) }
         try readUnits { !$0.needsRendering }
-        removeTestFiles()
     }
 
     /// Finds the deployments, and renders the units that read a changed file.
@@ -88,9 +85,9 @@ struct Repository {
         }
         let plain: [Manifest] = units.filter { !$0.needsRendering && !$0.isNamed }.flatMap(\.manifests)
         let files: [String] = Set(plain.filter { !OtherTools.lacksObjectFields($0) }.map(\.origin.file)).sorted()
-        let deployments = Deployments.byRoot(
-            of: units + outsideUnits, search.written, options.permissions, base: names.base)
-        let deployed: [Path] = deployments.values.flatMap { units.flatMap(\.manifests).flatMap($0.paths(of:)) }
+        let deployed: [Path] = units.flatMap { unit in
+            unit.deployment.map { $0.inputs + (unit.isRemote ? [] : [unit.directory]) } ?? []
+        }
         unlisted = graph.unlisted(
             files: files.map { Path(resolving: $0) },
             tops: units.filter { $0.deployment == nil && !$0.kustomizations.isEmpty }, deployed: Set(deployed))
@@ -123,8 +120,7 @@ struct Repository {
         let inputs: [Path] = (units + outsideUnits).flatMap {
             ($0.release?.files ?? []) + ($0.deployment?.inputs ?? []) + $0.kustomizations.flatMap(\.inputs)
         }
-        let used: Set<Path> = graph.inputs.union(wholeGraph?.inputs ?? []).union(objectFiles).union(testFiles).union(
-            inputs)
+        let used: Set<Path> = graph.inputs.union(wholeGraph?.inputs ?? []).union(objectFiles).union(inputs)
         return layout.dataFiles.filter { file in
             !used.contains(file) && selection.has(file) && names.directories.contains { $0.contains(file) }
                 && ValuesFiles.mayBeUnread(file)
@@ -182,14 +178,6 @@ struct Repository {
         for index in units.indices { units[index].notes.insert(contentsOf: found[index], at: 0) }
     }
 
-    private mutating func removeTestFiles() {
-        testFiles.formUnion(layout.dataFiles.filter(TestFiles.isAssertion))
-        for (index, unit) in units.enumerated() where !testFiles.isEmpty && !unit.needsRendering && !unit.isNamed {
-            units[index].entries = unit.entries.filter { !testFiles.contains(Path(resolving: $0.file)) }
-            otherToolsCount += unit.entries.count - units[index].entries.count
-        }
-    }
-
     private mutating func read(_ file: InputFile, into index: Int) throws {
         let isStream: Bool = file.path == "-" || !Files.isFile(file.path)
         let skipsOthers: Bool = !units[index].isNamed || options.ignoresNonManifests
@@ -219,7 +207,6 @@ struct Repository {
     }
 
     private mutating func removeOtherTools(from entries: inout [ManifestReader.Entry]) {
-        testFiles.formUnion(entries.compactMap(\.manifest).flatMap(TestFiles.named))
         let count: Int = entries.count
         // kubectl fails on a file that has an object and a document that is none.
         let hasObject: Bool = entries.contains { $0.manifest.map(OtherTools.owns(_:)) == false }

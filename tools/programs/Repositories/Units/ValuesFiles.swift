@@ -9,7 +9,8 @@ enum ValuesFiles {
 
     /// Whether a file may have values or objects, and is no part of a chart, a kustomization or a known other tool.
     static func mayBeUnread(_ file: Path) -> Bool {
-        file.isYAML && !Kustomization.fileNames.contains(file.name)
+        (file.isYAML || file.name.contains("values") && file.name.hasSuffix(".json"))
+            && !Kustomization.fileNames.contains(file.name)
             && (Chart.directory(above: file) == nil || Chart.leavesUnread(file)) && !OtherTools.owns(file: file)
             && (try? ConfigurationFile(at: file))?.maps.allSatisfy(\.isEmpty) != true
     }
