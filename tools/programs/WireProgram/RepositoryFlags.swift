@@ -25,7 +25,7 @@ struct RepositoryFlags: ParsableArguments {
     var allowNetwork = false
     @Flag(help: "Run helm and kustomize with plugins and without the sandbox. Only for repositories that you trust.")
     var allowPlugins = false
-    @Flag(help: "Print values even if git does not track their files in plain text. The data of Secrets stays hidden.")
+    @Flag(help: "Print values even if git does not have their files' content. The data of Secrets stays hidden.")
     var showValues = false
     @Option(help: ArgumentHelp("The cluster's range of node ports.", valueName: "range"))
     var serviceNodePortRange = "30000-32767"

@@ -20,7 +20,7 @@ struct Diff: AsyncParsableCommand {
             whose pods will restart, what the server would reject, and removed claims, namespaces and \
             CustomResourceDefinitions. A moved directory is shown as removed at one path and added at the other.
 
-            Values are printed only if git tracks all inputs of their chart, kustomization or file in plain text. \
+            Values are printed only if git has the content of all their inputs, as after `git add`. \
             Otherwise only the paths of the fields are, unless you pass --show-values. The data of Secrets is \
             always hidden.
 

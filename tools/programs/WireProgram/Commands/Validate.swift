@@ -30,9 +30,9 @@ struct Validate: AsyncParsableCommand {
 
             The deployments of Argo CD and Flux are rendered with their values and patches.
 
-            What cannot be checked is an error, such as a kind without a schema or a chart that lacks a dependency. \
-            The summary says how to get it checked. A message quotes values only if git tracks all inputs of their \
-            chart, kustomization or file in plain text, or if you pass --show-values.
+            What cannot be checked is an error, such as a kind without a schema or a YAML file that nothing reads. \
+            The summary says how to get it checked. A message quotes values only if git has the content of all \
+            their inputs, as after `git add`, or if you pass --show-values.
 
             A repository keeps its settings in .martlet.yaml:
 
