@@ -44,7 +44,8 @@ struct AppliedObject {
         // The dry run of a takeover removes fields without an apply.
         guard !FieldTakeover.hasClientSideFields(before?.metadata ?? ValueMap()) else { return false }
         guard let own = entry(in: after), own == entry(in: before), !own.text("time").isEmpty else { return false }
-        return after?.metadata.maps("managedFields").contains { $0.text("time") > own.text("time") } == true
+        let entries: [ValueMap] = after?.metadata.maps("managedFields") ?? []
+        return entries.contains { own.text("time").utf8.lexicographicallyPrecedes($0.text("time").utf8) }
     }
 
     private func entry(in outcome: WriteOutcome?) -> ValueMap? {

@@ -90,7 +90,8 @@ struct ApplySet {
     private func extent(in metadata: ValueMap) throws -> Extent {
         let annotations: ValueMap = metadata.map("annotations")
         let owner: String = annotations.text(Self.toolAnnotation)
-        guard owner.prefix(upTo: owner.lastIndex(of: "/") ?? owner.endIndex) == Self.tool else {
+        let name: Substring.UTF8View = owner.utf8[..<(owner.utf8.lastIndex(of: UInt8(ascii: "/")) ?? owner.endIndex)]
+        guard name.elementsEqual(Self.tool.utf8) else {
             throw problem("\(owner.isEmpty ? "is no ApplySet" : "belongs to \(owner)"): choose another name")
         }
         guard metadata.text("labels", Self.idLabel) == id, annotations[Self.kindsAnnotation] != nil else {
