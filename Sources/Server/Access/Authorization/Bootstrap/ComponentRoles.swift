@@ -117,12 +117,11 @@ extension BootstrapPolicy {
         clusterrole system:certificates.k8s.io:legacy-unknown-approver
           approve certificates.k8s.io: signers named kubernetes.io/legacy-unknown
         clusterrole system:scheduling.martlet.dev:scheduler
-          create,patch,read,update scheduling.martlet.dev: schedulingpolicies
-          patch,update scheduling.martlet.dev: schedulingpolicies/status
-          read apps: deployments
-          read autoscaling: horizontalpodautoscalers
-          read discovery.k8s.io: endpointslices
-          read resource.k8s.io: resourceclaimtemplates
+          read,update scheduling.martlet.dev: schedulingpolicies
+          update scheduling.martlet.dev: schedulingpolicies/status
+          list,watch apps: deployments
+          list,watch discovery.k8s.io: endpointslices
+          list,watch resource.k8s.io: resourceclaimtemplates
           list metrics.k8s.io: nodes,pods
         clusterrole system:scheduling.martlet.dev:surge
           get scheduling.martlet.dev: schedulingpolicies

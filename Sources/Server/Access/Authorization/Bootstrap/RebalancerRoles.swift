@@ -21,7 +21,14 @@ extension BootstrapPolicy {
     /// corrections.
     public static func withoutMoves(_ stored: RbacV1.ClusterRole) -> RbacV1.ClusterRole? {
         var reader = PolicyTextReader()
-        reader.read("clusterrole moves\n  create core: pods/eviction\n  create,patch core: pods\n  patch core: nodes")
+        reader.read(
+            """
+            clusterrole moves
+              create core: pods/eviction
+              create,patch core: pods
+              patch core: nodes
+              read autoscaling: horizontalpodautoscalers
+            """)
         let moves: [PolicyRule] = reader.clusterRoles.flatMap(\.rules).map(PolicyRule.init)
         var role: RbacV1.ClusterRole = stored
         role.rules = stored.rules.filter { !RuleCover.covers(moves, PolicyRule($0)) }
