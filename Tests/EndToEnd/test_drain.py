@@ -577,16 +577,45 @@ def test_the_pods_of_a_killed_drain_return_to_their_deployments(site: Site) -> N
     assert not site.leftovers()
 
 
-def test_a_rebalancing_lists_the_nodes_that_were_empty_before(site: Site) -> None:
+def test_the_taints_of_a_killed_rebalancing_are_removed_and_those_of_an_active_one_stay(site: Site) -> None:
+    def tainted() -> set[str]:
+        nodes = site.must("GET", "/api/v1/nodes")["items"]
+        return {node["metadata"]["name"] for node in nodes if "martlet.dev" in str(node["spec"].get("taints"))}
+
+    def look_at_a_drain() -> str:
+        return site.martlet("drain", nodes[0], answer="n\n").stdout
+
+    nodes = site.only_nodes(4)
+    for name, node in zip("abc", nodes, strict=False):
+        site.put(name, [node])
+    rebalance = site.start("rebalance", "--probation=1h", "--no-survive-node-loss")
+    eventually(lambda: len(site.leftovers()) == 2)
+    closed = tainted()
+    assert nodes[3] in closed and "keeps its moves" in look_at_a_drain() and tainted() == closed
+    rebalance.kill()
+    if isinstance(site.plane, MixedCluster):
+        # Kubernetes' components know nothing of moves.
+        assert "keeps its moves" not in look_at_a_drain()
+        assert not tainted()
+    eventually(lambda: not tainted() and not site.leftovers())
+
+
+def test_a_rebalancing_lists_the_nodes_that_were_empty_before_except_a_spare(site: Site) -> None:
     site.serve(["web"])
     [(_, used)] = site.places()
     empty = {node["metadata"]["name"] for node in site.must("GET", "/api/v1/nodes")["items"]} - {used}
-    done = site.martlet("rebalance", "--yes", "--json")
+    done = site.martlet("rebalance", "--yes", "--json", "--no-survive-node-loss")
     assert done.returncode == 0 and set(json.loads(done.stdout)["freedNodes"]) == empty
     assert empty <= set(re.findall(r"[\w-]+", done.stderr))
-    advice = json.loads(site.martlet("scheduler", "advise", "--json").stdout)
+    advice = json.loads(site.martlet("scheduler", "advise", "--json", "--no-survive-node-loss").stdout)
     for loss in ("nodeLoss", "zoneLoss"):
         assert [advice["strategies"][0]["plan"][loss][key] for key in ("survivesBefore", "survives")] == [True, False]
+
+    result = json.loads(site.martlet("rebalance", "--yes", "--json", "--cordon").stdout)
+    [spare] = empty - set(result["freedNodes"])
+    assert {"name": spare, "reason": "NodeLoss"}.items() <= result["plan"]["keptNodes"][-1].items()
+    assert result["plan"]["nodeLoss"]["survives"]
+    site.await_nodes(2)
 
 
 def test_the_commands_take_the_global_flags_of_kubectl(site: Site, tmp_path: pathlib.Path) -> None:

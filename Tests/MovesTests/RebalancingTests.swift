@@ -260,6 +260,19 @@ struct RebalanceTests {
         }
     }
 
+    @Test("keeps its taints while it runs, and loses them to the scheduler after a kill")
+    func taints() async throws {
+        let world: RebalancingWorld = try await .even(nodes: 3, workloads: 3)
+        let command: ModelCommand = world.start(probation: 500)
+        try await world.run(seconds: 1)
+        let closed: Set<String> = Set(world.markedNodes.taintedByCommand.keys)
+        try await world.run(seconds: 100) { Set($0.markedNodes.taintedByCommand.keys) != closed }
+        #expect(!closed.isEmpty && Set(world.markedNodes.taintedByCommand.keys) == closed)
+        #expect(world.markedNodes.taintedByCommand.values.count(where: \.isEmpty) == closed.count - 1)
+        command.isKilled = true
+        #expect(try await world.run(seconds: 35) { $0.markedNodes.taintedByCommand.isEmpty })
+    }
+
     @Test("keeps a move that balances only if it has helped", arguments: [true, false])
     func balances(helps: Bool) async throws {
         let world = try RebalancingWorld(nodes: 4, zones: 2)

@@ -110,7 +110,8 @@ struct AdviceText {
             rows.append([name, check.survivesBefore ? "yes" : "no", check.survives ? "yes" : "no: \(check.message)"])
         }
         return TextTable.trimmedLines(rows)
-            + (advice.emptyNodes.isEmpty ? [] : ["After the plan, empty nodes count as removed."])
+            + (advice.emptyNodes.isEmpty
+                ? [] : ["After the plan, empty nodes count as removed, unless they are listed as staying."])
     }
 
     /// Rounds to two decimals, unless the whole cluster costs less than 1.

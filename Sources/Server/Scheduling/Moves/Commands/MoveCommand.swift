@@ -105,24 +105,30 @@ package struct MoveCommand {
         do { try await time.sleep(for: duration) } catch { throw .timeout() }
     }
 
-    /// Undoes the moves of runs that have died, so that the plan begins with a settled cluster.
+    /// Undoes the moves and the taints of runs that have died, so that the plan begins with a settled cluster.
     private func endOpenMoves(_ cluster: WatchedCluster, _ settings: MoveSettings) async throws(APIError) {
         let pods: [CoreV1.Pod] = try await client.list(CoreV1.Pod.self, Mover.command.selection)
         let count: Int = Set(pods.compactMap(\.podMovedByCommand)).count
-        guard count > 0 else { return }
-        let found = "Another run has \(count.counting("open move"))"
+        let tainted: Int = cluster.markedNodes.taintedByCommand.count
+        guard count + tainted > 0 else { return }
+        let found = "Another run has " + (count > 0 ? count.counting("open move") : tainted.counting("taint"))
         guard !settings.isDryRun else {
-            return console.say("\(found), which a real run ends first if that run has died.")
+            return console.say("\(found), which a real run cleans up first if that run has died.")
         }
-        console.say("\(found). Ending \(count == 1 ? "it" : "them") first, or leaving that to the run if it is active.")
+        console.say("\(found). Cleaning up first, unless that run is active.")
         var leftovers = Leftovers(of: .command)
+        var taints = AbandonedTaints(after: Leases.duration)
         let began: Duration = time.uptime
         do throws(APIError) {
-            while try await !leftovers.step(in: cluster, reader: client), time.uptime - began < Self.undoingMax {
+            while time.uptime - began < Self.undoingMax {
+                let areNodesOpen: Bool = try await taints.step(in: cluster)
+                if try await leftovers.step(in: cluster, reader: client), areNodesOpen { break }
                 try await pause()
             }
         } catch { cluster.warn("the moves of another run could not be ended: \(error.message)") }
-        if leftovers.activeCount > 0 { console.say("The other run is active, and keeps its moves.") }
+        if leftovers.activeCount > 0 || taints.isRenewed {
+            console.say("The other run is active, and keeps its moves.")
+        }
     }
 
     private func nodes(of drain: MoveSettings.Drain) async throws(APIError) -> [String] {

@@ -63,7 +63,8 @@ struct RebalanceRun: CommandRun {
         let empty: [String: Bool] = try await cluster.ask { [options, now = cluster.now] in
             $0.emptyNodes(options, nowSeconds: now.seconds)
         }
-        report.emptyNodes = Set(empty.filter(\.value).keys).subtracting(report.plan.openedNodes).sorted()
+        let needed: [String] = report.plan.openedNodes + report.plan.keptNodes.map(\.name)
+        report.emptyNodes = Set(empty.filter(\.value).keys).subtracting(needed).sorted()
     }
 
     /// - Parameter objections: By the UID of a controller.
@@ -78,7 +79,6 @@ struct RebalanceRun: CommandRun {
     }
 
     mutating func start() async throws(APIError) {
-        closed.adopt(in: cluster)
         downtime = try await ObservedDowntime(moving: (rebalancing?.planned ?? []).map(\.pod), in: cluster)
         report.downtime = []
         for index in report.pods.indices { report.pods[index].reason = MoveReport.notReached }
@@ -120,7 +120,11 @@ struct RebalanceRun: CommandRun {
     @discardableResult
     private mutating func closeNodes() async -> Bool {
         let wanted: Set<String> = rebalancing?.closedNodes ?? []
-        do throws(APIError) { return try await closed.set(wanted, in: cluster) } catch {
+        do throws(APIError) {
+            let isDone: Bool = try await closed.set(wanted, in: cluster)
+            if !wanted.isEmpty { try await closed.renew(in: cluster) }
+            return isDone
+        } catch {
             let message: String = "the taint of a node could not be changed: \(error.message)"
             cluster.warn(message)
             if error.isDenial, report.failure == nil { stop(because: message) }

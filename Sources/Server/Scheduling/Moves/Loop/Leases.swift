@@ -4,9 +4,9 @@ import Wire
 /// Which run decides about a pod. A run renews an annotation of the pod, and another one takes over only when it has seen
 /// no renewal for some time. No clocks are compared.
 struct Leases {
-    private static let renewalInterval: Duration = .seconds(2)
-    /// For an extra pod.
-    private static let duration: Duration = .seconds(10)
+    static let renewalInterval: Duration = .seconds(2)
+    /// For an extra pod, and for the taints of a command.
+    static let duration: Duration = .seconds(10)
     /// For a pod that is about to be evicted. That request may take long, and its sender renews nothing meanwhile.
     private static let evictionDuration: Duration = .seconds(30)
 

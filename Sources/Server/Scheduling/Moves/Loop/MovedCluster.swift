@@ -42,6 +42,6 @@ enum Mover: String, Sendable {
     var taint: Taint { self == .policy ? MarkedNodes.taint : MarkedNodes.commandTaint }
 
     func closedNodes(among nodes: MarkedNodes) -> Set<String> {
-        self == .policy ? nodes.tainted : nodes.taintedByCommand
+        self == .policy ? nodes.tainted : Set(nodes.taintedByCommand.keys)
     }
 }

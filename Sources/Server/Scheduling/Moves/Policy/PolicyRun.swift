@@ -36,6 +36,7 @@ struct PolicyRun {
     private(set) var rebalancing: Rebalancing?
     private(set) var cordoned: CordonedNodes
     private var closed = ClosedNodes(by: .policy)
+    private var commandTaints = AbandonedTaints(after: .seconds(30))
     private var moved = MovedPods()
     /// nil once an earlier leader's moves have ended.
     private var leftovers: Leftovers? = Leftovers(of: .policy)
@@ -61,7 +62,7 @@ struct PolicyRun {
     /// The time until the next step, if nothing happens.
     var interval: Duration? {
         if isActive || leftovers != nil || !closed.nodes.isEmpty { return .seconds(1) }
-        if isUnpublished { return .seconds(10) }
+        if isUnpublished || !cluster.markedNodes.taintedByCommand.isEmpty { return .seconds(10) }
         return progress.ledger.count > 0 || !progress.failures.skipped.isEmpty ? .seconds(60) : nil
     }
 
@@ -75,6 +76,7 @@ struct PolicyRun {
             inherited = nil
         }
         await noting { run throws(APIError) in try await run.endLeftovers() }
+        await noting { run throws(APIError) in _ = try await run.commandTaints.step(in: run.cluster) }
         if owners != nil, leftovers == nil {
             await noting { run throws(APIError) in try await run.advance() }
             await noting { run throws(APIError) in try await run.planIfDue() }

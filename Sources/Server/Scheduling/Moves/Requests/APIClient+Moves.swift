@@ -122,22 +122,26 @@ extension APIClient {
 
     /// Adds or removes the taint that closes a node.
     ///
-    /// - Throws: 409 if the node changes meanwhile.
-    func set(_ taint: Taint, _ isTainted: Bool, on name: String) async throws(APIError) {
-        let node: CoreV1.Node = try await get(CoreV1.Node.self, name: name)
-        var taints: [CoreV1.Taint] = node.spec.taints.filter { $0.key != taint.key }
-        let own: [String] = node.spec.taints.filter { $0.key == taint.key }.map(\.effect)
-        guard own != (isTainted ? [taint.effect.rawValue] : []) else { return }
-        if isTainted {
-            taints.append(
-                CoreV1.Taint {
-                    $0.key = taint.key
-                    $0.effect = taint.effect.rawValue
-                })
+    /// - Returns: false if the node has changed meanwhile, so that the call has to be repeated.
+    func set(_ taint: Taint, _ isTainted: Bool, on name: String) async throws(APIError) -> Bool {
+        let own = CoreV1.Taint {
+            $0.key = taint.key
+            $0.value = taint.value
+            $0.effect = taint.effect.rawValue
         }
-        let list = String(decoding: Value.list(taints.map { .message($0.tree) }).json, as: UTF8.self)
-        let json = #"{"metadata":{"resourceVersion":"\#(node.metadata.resourceVersion)"},"spec":{"taints":\#(list)}}"#
-        _ = try await patch(CoreV1.Node.self, name: name, Patch(.merge, json: json))
+        do throws(APIError) {
+            let node: CoreV1.Node = try await get(CoreV1.Node.self, name: name)
+            let taints: [CoreV1.Taint] = node.spec.taints.filter { $0.key != taint.key } + (isTainted ? [own] : [])
+            guard taints != node.spec.taints else { return true }
+            let list = String(decoding: Value.list(taints.map { .message($0.tree) }).json, as: UTF8.self)
+            let version: String = node.metadata.resourceVersion
+            let json = #"{"metadata":{"resourceVersion":"\#(version)"},"spec":{"taints":\#(list)}}"#
+            _ = try await patch(CoreV1.Node.self, name: name, Patch(.merge, json: json))
+            return true
+        } catch {
+            guard error.isNotFound || error.isConflict else { throw error }
+            return error.isNotFound
+        }
     }
 }
 

@@ -4,11 +4,12 @@ import SchedulerEngine
 package struct MarkedNodes: Equatable, Sendable {
     /// Closes a node while the policy rebalances.
     package static let taint = Taint("scheduling.martlet.dev/emptying", "", .noSchedule)
-    /// The same for `martlet rebalance`, whose taints the policy must leave alone.
+    /// The same for `martlet rebalance`, which sets a value and keeps changing it.
     package static let commandTaint = Taint("scheduling.martlet.dev/rebalancing", "", .noSchedule)
 
     package private(set) var tainted: Set<String> = []
-    package private(set) var taintedByCommand: Set<String> = []
+    /// The taint's value, by node.
+    package private(set) var taintedByCommand: [String: String] = [:]
     /// The nodes that are cordoned, or that an autoscaler is removing.
     package private(set) var leaving: Set<String> = []
 
@@ -20,7 +21,7 @@ package struct MarkedNodes: Equatable, Sendable {
             if isMember == true { nodes.insert(name) } else { nodes.remove(name) }
         }
         set(&tainted, node?.taints.contains { $0.key == Self.taint.key })
-        set(&taintedByCommand, node?.taints.contains { $0.key == Self.commandTaint.key })
+        taintedByCommand[name] = node?.taints.first { $0.key == Self.commandTaint.key }?.value
         set(&leaving, node?.isLeaving)
     }
 }

@@ -69,7 +69,7 @@ public struct ConsolidationPlan: Equatable, Sendable {
     /// In the order of execution. The moves from one node are adjacent, and no pod moves twice.
     public var moves: [PodMove] = []
     public var freedNodes: [String] = []
-    /// The nodes that stay in use, by name. A drain has one element for each pod that stays.
+    /// The nodes that stay in use, by name, and then the spare nodes. A drain has one element for each pod that stays.
     public var keptNodes: [KeptNode] = []
     /// The nodes without a workload that the plan starts to use.
     public var openedNodes: [String] = []

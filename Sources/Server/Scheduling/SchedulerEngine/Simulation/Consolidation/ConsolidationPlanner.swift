@@ -41,7 +41,7 @@ struct ConsolidationPlanner: ~Copyable {
     private var failures: [Int: (cause: KeptNode.Cause, pod: PodEntry?)] = [:]
     /// Whether a target only has to pass the scheduler's filters.
     var acceptsAnyTarget = false
-    /// The result of ``podsAtRisk()`` that moves must not raise; nil if they may.
+    /// The result of ``podsAtRisk(with:)`` that moves must not raise; nil if they may.
     private(set) var podsAtRiskMax: Int?
     /// By row: what is free on all targets together; nil after a change.
     private var knownRoom: [Double]?
@@ -80,12 +80,13 @@ struct ConsolidationPlanner: ~Copyable {
     mutating func run() {
         guard limits.drainedNodes.isEmpty else { return drain() }
         if let placed = limits.placed { return judge(placed.move) }
-        let before = checkLosses(countingEmptyNodes: true)
+        let before = checkLosses(with: emptyNodes)
         if limits.options.survivesNodeLoss { podsAtRiskMax = podsAtRisk() }
         if limits.options.balances { balance() } else { pack() }
         plan.openedNodes = nodesInUse.filter { !wasInUse[$0] }.compactMap { engine.nodeName(at: $0) }
         plan.risks = risks()
-        (plan.nodeLoss, plan.zoneLoss) = checkLosses(countingEmptyNodes: limits.options.balances)
+        let spares: [Int] = limits.options.balances ? emptyNodes : keepSpareNodes()
+        (plan.nodeLoss, plan.zoneLoss) = checkLosses(with: spares)
         plan.nodeLoss?.survivesBefore = before.node.survives
         plan.zoneLoss?.survivesBefore = before.zone?.survives ?? false
     }

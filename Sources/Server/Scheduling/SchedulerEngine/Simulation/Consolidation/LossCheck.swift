@@ -11,23 +11,25 @@ public struct LossCheck: Equatable, Sendable {
 }
 
 extension ConsolidationPlanner {
-    /// - Parameter countingEmptyNodes: False if they count as removed.
-    mutating func checkLosses(countingEmptyNodes: Bool) -> (node: LossCheck, zone: LossCheck?) {
+    var emptyNodes: [Int] { engine.table.nodes.indices.filter { engine.table.nodes[$0] != nil && !engine.isInUse($0) } }
+
+    /// - Parameter spares: The empty nodes that do not count as removed.
+    mutating func checkLosses(with spares: [Int]) -> (node: LossCheck, zone: LossCheck?) {
         let nodes: [Int] = nodesInUse
-        let others: [Int] = countingEmptyNodes ? Array(engine.table.nodes.indices) : nodes
+        let others: [Int] = nodes + spares
         var byNode: LossCheck = worst(of: Dictionary(grouping: nodes) { engine.nodeName(at: $0) ?? "" }, among: others)
-        byNode.countsEmptyNodes = countingEmptyNodes
+        byNode.countsEmptyNodes = !spares.isEmpty
         guard engine.table.zoneCount > 1 else { return (byNode, nil) }
         let zones = Dictionary(grouping: others) { engine.table.nodes[$0]?.description.zone ?? "" }
         var byZone: LossCheck = worst(of: zones.filter { !$0.key.isEmpty }, among: others)
-        byZone.countsEmptyNodes = countingEmptyNodes
+        byZone.countsEmptyNodes = !spares.isEmpty
         return (byNode, byZone)
     }
 
-    /// The number of pods that the loss of their node would leave pending, if only the nodes in use remain.
-    mutating func podsAtRisk() -> Int {
+    /// The number of pods that the loss of their node would leave pending, if only the nodes in use and `spares` remain.
+    mutating func podsAtRisk(with spares: [Int] = []) -> Int {
         let nodes: [Int] = nodesInUse
-        let healthy: [Int] = emptiestFirst(nodes)
+        let healthy: [Int] = emptiestFirst(nodes + spares)
         var count = 0
         for node in nodes { count += pendingPods(afterLosing: [node], others: healthy.filter { $0 != node }).count }
         return count
@@ -37,6 +39,25 @@ extension ConsolidationPlanner {
     mutating func survivesNodeLoss() -> Bool {
         guard let podsAtRiskMax else { return true }
         return podsAtRisk() <= podsAtRiskMax
+    }
+
+    /// Keeps those of the nodes that were empty before the plan that the loss of a node needs, the cheapest first.
+    mutating func keepSpareNodes() -> [Int] {
+        guard limits.options.survivesNodeLoss else { return [] }
+        let candidates: [Int] = emptyNodes.filter { !wasInUse[$0] }
+        guard !candidates.isEmpty else { return [] }
+        let atRiskMin: Int = podsAtRisk(with: candidates)
+        var atRisk: Int = podsAtRisk()
+        var spares: [Int] = []
+        for node in candidates.sorted(by: { (prices[$0] ?? 0, $0) < (prices[$1] ?? 0, $1) }) where atRisk > atRiskMin {
+            let remaining: Int = podsAtRisk(with: spares + [node])
+            guard remaining < atRisk, let name = engine.nodeName(at: node) else { continue }
+            atRisk = remaining
+            spares.append(node)
+            let reason: String = "it is empty, but without it, the loss of another node would leave pods pending"
+            plan.keptNodes.append(KeptNode(name: name, cause: KeptNode.Cause(.nodeLoss, reason)))
+        }
+        return spares
     }
 
     /// Leaves out the nodes that are not healthy.

@@ -16,7 +16,7 @@ public struct PlanOptions: Equatable, Sendable {
     /// The part of a target's CPU and memory that stays free.
     public var headroomPercent = 0
     public var permissions: Set<Permission> = []
-    /// Whether the nodes that stay in use keep room for the pods of any one of them.
+    /// Whether the nodes that stay keep room for the pods of any one of them.
     public var survivesNodeLoss = false
     /// Whether the plan repairs imbalances, and frees no node.
     public var balances: Bool = false
