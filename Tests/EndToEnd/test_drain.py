@@ -467,6 +467,22 @@ def test_a_drain_does_not_wait_for_a_surge_that_has_no_node(site: Site) -> None:
     assert {node for _, node in site.places()} == {None, *nodes[1:]}
 
 
+def test_pods_that_require_each_others_node_leave_together_or_not_at_all(site: Site) -> None:
+    nodes = site.only_nodes(2)
+    term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "close"}}}
+    affinity = {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    site.put("close", nodes[:1] * 3, spec={"affinity": affinity})
+    plan = json.loads(site.martlet("drain", nodes[0], "--dry-run", "--json").stdout)
+    assert ["--allow-downtime" in pod["reason"] for pod in plan["pods"]] == [True] * 3
+    drain = site.start("drain", nodes[0], "--probation=0s")
+    assert any("waiting" in line and "each other's node" in line for line in drain.stdout)
+    drain.send_signal(signal.SIGINT)
+    assert drain.wait(PATIENCE_SECONDS) == 1
+    eventually(lambda: site.places() == {("close", nodes[0]): 3})
+    assert site.martlet("drain", nodes[0], "--yes", "--allow-downtime").returncode == 0
+    eventually(lambda: site.places() == {("close", nodes[1]): 3})
+
+
 def test_a_drain_waits_for_a_replacement_that_restarts_once(site: Site) -> None:
     def restarts() -> int:
         return site.must("GET", path)["status"]["containerStatuses"][0]["restartCount"]

@@ -44,11 +44,11 @@ struct GateTests {
         #expect(obstacle(pod("third", .unschedulable("no room"), isNew: true), isSettling: true) == nil)
     }
 
-    @Test("keeps a pod whose replacement could not attach a volume that another pod holds")
-    func sharedClaim() {
+    @Test("keeps a pod whose replacement could not start while other pods stay on its node")
+    func tie() {
         var gate: Gate = gate(replicas: 2, [pod("second")])
-        gate.sharedClaim = "data"
-        #expect(gate.obstacle == .sharesClaim("data"))
+        gate.tie = "it shares a claim"
+        #expect(gate.obstacle == .tied("it shares a claim"))
     }
 
     @Test("does not wait for the pods of a scale-up")

@@ -65,8 +65,8 @@ extension DrainRun {
             return MoveReport.Pod(
                 move.pod, .stay, "\(Gate.Obstacle.lacks(loss).message); --allow-downtime accepts that")
         }
-        if let claim = gate.sharedClaim, gate.pod.isReady, gate.siblings.contains(where: \.isReady) {
-            let reason: String = Gate.Obstacle.sharesClaim(claim).message
+        if let tie = gate.tie, gate.pod.isReady, surges || gate.siblings.contains(where: \.isReady) {
+            let reason: String = Gate.Obstacle.tied(tie).message
             return MoveReport.Pod(move.pod, .stay, "\(reason); --allow-downtime accepts that")
         }
         let ready: Int = gate.siblings.count(where: \.isReady)

@@ -39,8 +39,8 @@ struct Gate {
         case failing(PodName, String)
         /// What the replacement lacks from admission.
         case lacks(String)
-        /// Another pod keeps this claim on the node, so the replacement could not start.
-        case sharesClaim(String)
+        /// Other pods of its node would keep the replacement from starting.
+        case tied(String)
         /// A workload, a Service or a budget would have too few proven pods.
         case needed(by: String, unschedulability: String?)
     }
@@ -63,8 +63,8 @@ struct Gate {
     var foreignPods: [PodState] = []
     /// What a replacement, or its dry run, lacks from admission.
     var loss: String?
-    /// A ReadWriteOnce claim that another pod uses too.
-    var sharedClaim: String?
+    /// Why it can leave only together with other pods of its node.
+    var tie: String?
     /// The titles whose downtime the user has confirmed.
     var acceptedDowntime: Set<String> = []
 
@@ -80,9 +80,7 @@ struct Gate {
     /// Why the pod may not be evicted now; nil if the gate is open.
     var obstacle: Obstacle? {
         if let obstacle = obstacleInWorkload { return obstacle }
-        if let sharedClaim, let workload, pod.isReady, !acceptedDowntime.contains(workload) {
-            return .sharesClaim(sharedClaim)
-        }
+        if let tie, let workload, pod.isReady, !acceptedDowntime.contains(workload) { return .tied(tie) }
         if let workload, pod.isReady, let obstacle = shortage(of: workload, among: siblings, provenMin + surplus) {
             return obstacle
         }
@@ -127,7 +125,7 @@ extension Gate.Obstacle {
     var isPassing: Bool {
         switch self {
         case .claimed, .starting, .missing: true
-        case .failing, .lacks, .sharesClaim, .needed: false
+        case .failing, .lacks, .tied, .needed: false
         }
     }
 
@@ -139,7 +137,7 @@ extension Gate.Obstacle {
         case .missing: "a pod of its workload is being replaced, to avoid downtime"
         case .failing(let name, let text): "the new pod \(name.name) \(text), to avoid downtime"
         case .lacks(let loss): "its replacement would lack \(loss), which admission has given this pod"
-        case .sharesClaim(let claim): "it shares the ReadWriteOnce claim \(claim), whose move would cause downtime"
+        case .tied(let tie): "\(tie), so its move would cause downtime"
         case .needed(let title, let reason):
             "its eviction would cause downtime of \(title)"
                 + (reason.map { ", and its replacement has no node (\($0))" } ?? "")

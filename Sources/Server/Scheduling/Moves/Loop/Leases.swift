@@ -46,10 +46,8 @@ struct Leases {
         return now - lease.changedAt < (isExtra ? Self.duration : Self.evictionDuration)
     }
 
-    /// Whether another run has been seen to renew it.
-    func isRenewedByOther(_ pod: CoreV1.Pod, now: Timestamp) -> Bool {
-        leases[pod.metadata.uid]?.isRenewed == true && isHeldByOther(pod, now: now)
-    }
+    /// Whether its lease has been seen to change.
+    func isRenewed(_ pod: CoreV1.Pod) -> Bool { leases[pod.metadata.uid]?.isRenewed == true }
 
     /// Whether this run has to write the lease of a detached pod, to keep it or to take it over.
     func isDue(_ pod: CoreV1.Pod, now: Timestamp) -> Bool {

@@ -9,6 +9,8 @@ import Wire
 struct Leftovers {
     private let mover: Mover
     private var leases: Leases = Leases()
+    /// The UIDs of the pods at the first step. A later pod shows that its run is active.
+    private var first: Set<String>?
     /// How many moves the last step has seen that belong to an active run.
     private(set) var activeCount: Int = 0
 
@@ -19,11 +21,14 @@ struct Leftovers {
     /// - Parameter reader: Lists the pods.
     mutating func step(in cluster: any MovedCluster, reader: any APIClient) async throws(APIError) -> Bool {
         let pods: [CoreV1.Pod] = try await reader.list(CoreV1.Pod.self, mover.selection).filter { $0.movedPod != nil }
+        first = first ?? Set(pods.map(\.metadata.uid))
         activeCount = 0
         for pod in pods {
             leases.observe(pod, now: cluster.now)
-            if leases.isRenewedByOther(pod, now: cluster.now) { activeCount += 1 }
-            if leases.isHeldByOther(pod, now: cluster.now) { continue }
+            if leases.isHeldByOther(pod, now: cluster.now) {
+                if leases.isRenewed(pod) || first?.contains(pod.metadata.uid) == false { activeCount += 1 }
+                continue
+            }
             do throws(APIError) { try await end(pod, in: cluster) } catch {
                 guard error.isConflict || error.isNotFound else { throw error }
             }

@@ -123,9 +123,7 @@ struct MoveLoop {
     /// Adds what depends on the pod, and reads the pods of other workloads that an eviction would rely on.
     mutating func addDependents(to gate: inout Gate, of move: Move) async throws(APIError) {
         gate.dependents = try await cluster.dependents(of: move.pod.name)
-        if !move.pod.mobility.singleNodeClaims.isEmpty {
-            gate.sharedClaim = try await cluster.ask { $0.sharedClaim(of: move.pod) }
-        }
+        gate.tie = try await cluster.ask { $0.tie(of: move.pod) }
         let now: Timestamp = now
         for dependent in gate.dependents {
             let known: [PodState] = gate.siblings + gate.foreignPods

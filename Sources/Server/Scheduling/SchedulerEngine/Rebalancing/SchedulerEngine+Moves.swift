@@ -38,6 +38,23 @@ extension SchedulerEngine {
         return outages.dependents(of: pod, owners: family, othersMax: .max, in: self)
     }
 
+    /// Why a replacement cannot run elsewhere while other pods stay on the pod's node, as a clause; nil if it can.
+    public func tie(of pod: PodDescription) -> String? {
+        if let claim = sharedClaim(of: pod) { return "it shares the ReadWriteOnce claim \(claim) with another pod" }
+        let terms: [PodAffinityTerm] = pod.interPodRules.affinity
+        func isRequired(_ other: PodDescription) -> Bool {
+            terms.allSatisfy { interPod.selects($0, other.name.namespace, other.labels) }
+        }
+        guard terms.contains(where: { $0.topologyKey == NodeDescription.hostnameLabel }), isRequired(pod) else {
+            return nil
+        }
+        let others: [PodDescription] = pods.values.map(\.description).filter {
+            $0.name != pod.name && !$0.isBeingDeleted && isRequired($0)
+        }
+        let nodes: Set<String> = Set(others.compactMap(\.nodeName))
+        return nodes == [pod.nodeName ?? ""] ? "it and other pods require each other's node" : nil
+    }
+
     /// The workloads, Services and budgets of some pods, by title, and whether one of these pods serves each.
     public func availability(of isIncluded: (PodDescription) -> Bool) -> [String: Bool] {
         var outages: Outages = Outages()

@@ -243,7 +243,7 @@ struct InterPodIndex {
         }
     }
 
-    private func selects(_ term: PodAffinityTerm, _ namespace: String, _ labels: Labels) -> Bool {
+    func selects(_ term: PodAffinityTerm, _ namespace: String, _ labels: Labels) -> Bool {
         guard term.selector?.accepts(labels) ?? false else { return false }
         return term.namespaces.contains(namespace)
             || term.namespaceSelector?.accepts(labelsOfNamespace[namespace] ?? [:]) ?? false

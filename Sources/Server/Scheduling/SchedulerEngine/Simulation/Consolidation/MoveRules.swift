@@ -63,7 +63,7 @@ extension SchedulerEngine {
     }
 
     /// A claim that cannot follow the pod, because another pod keeps it attached.
-    public func sharedClaim(of pod: PodDescription) -> String? {
+    func sharedClaim(of pod: PodDescription) -> String? {
         pod.mobility.singleNodeClaims.first { name in
             let users: Int = table.claimUsers[ClaimReference(namespace: pod.name.namespace, name: name)] ?? 0
             return users > pod.volumes.claims.count { $0 == name }
