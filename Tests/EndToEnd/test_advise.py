@@ -101,6 +101,7 @@ def test_a_read_only_user_sees_savings_reasons_and_pending_pods(cluster: MixedCl
     rows = [" ".join(line.split()) for line in text.splitlines()]
     assert "cost 9.50 5.00 5.00 5.00" in rows
     assert "GPUs 8 4 4 4" in rows
+    assert "survives a node's loss yes no no no" in rows
     assert "b pod default/db has the PodDisruptionBudget db, which allows no disruption" in rows
     assert "c pod default/cache has local data in emptyDir data" in rows
     assert "0/5 nodes are available: 5 Insufficient cpu." in rows

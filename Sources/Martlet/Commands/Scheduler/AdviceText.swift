@@ -127,8 +127,11 @@ struct AdviceText {
         let fresh: [MartletSchedulingV1.SimulationSummary] = advice.forecasts.map(\.fresh.summary)
         let blank: [String] = Array(repeating: "", count: names.count + 2)
         let evictions: [String] = ["moves needed", "-"] + plans.map { "\($0.moved)" }
+        // By default, these plans are tighter than that of the summary.
+        let checks: [Bool?] = [plan.nodeLoss?.survivesBefore] + advice.forecasts.map(\.plan.nodeLoss?.survives)
+        let survival: [String] = ["survives a node's loss"] + checks.map { $0.map { $0 ? "yes" : "no" } ?? "-" }
         let tables: [(title: String, rows: [[String]], footer: [[String]])] = [
-            ("AFTER CONSOLIDATION", figures(plans, withUtilization: true), [evictions]),
+            ("AFTER CONSOLIDATION", figures(plans, withUtilization: true), [survival, evictions]),
             ("IF ALL PODS WERE RECREATED", figures(fresh, withUtilization: false), []),
         ]
         // A table whose columns are equal compares nothing.
