@@ -289,7 +289,7 @@ def test_a_new_leader_keeps_the_replacement_off_the_emptied_node(tmp_path: pathl
         members.planes[leader].kill()
         members.leader()
         eventually(lambda: cluster.must("PATCH", path, {"metadata": {"finalizers": None}}))
-        eventually(lambda: (status := cluster.status())["freedNodes"] or status["moves"][0]["replacement"], 180)
+        eventually(lambda: cluster.status()["freedNodes"] == 1, 180)
         assert eventually(lambda: cluster.must("GET", path)["spec"]["nodeName"]) == move["to"]
         assert cluster.status()["evictionsLastHour"] == 1
     finally:

@@ -69,9 +69,9 @@ struct PolicyTests {
         #expect(try await world.run(seconds: 30) { $0.evictions == 1 })
         world.crash()
         try await world.run(seconds: 4)
-        #expect(!world.markedNodes.tainted.isEmpty)
+        #expect(!world.markedNodes.tainted.isEmpty && world.status.moves.count == 1)
         #expect(try await balance(world))
-        #expect(world.evictions == 1)
+        #expect(world.evictions == 1 && world.status.freedNodes == 1)
     }
 
     @Test("loses no last pod if a scale-down comes before or after any write", arguments: [true, false])

@@ -12,24 +12,32 @@ struct InheritedEvictions {
     /// How long a pod is awaited after its grace period.
     private static let overdueMax: Duration = .seconds(30)
 
-    private let moves: [PodMove]
+    /// They stay in the status, so that the next leader inherits them too.
+    let moves: [MartletSchedulingV1.PodMove]
     private var awaitedUntil: Timestamp
 
     /// Returns nil if there are none.
     init?(_ status: MartletSchedulingV1.RebalanceStatus?, now: Timestamp) {
-        moves = (status?.moves ?? []).filter { $0.phase == EvictionFirst.phase }.map { PodMove($0) }
+        moves = (status?.moves ?? []).filter { $0.phase == EvictionFirst.phase }
         awaitedUntil = now + Self.placementMax
         if moves.isEmpty { return nil }
     }
 
     /// Returns whether the replacements have had their time. A StatefulSet creates one only when the old pod is gone.
     mutating func step(reader: any APIClient, now: Timestamp) async throws(APIError) -> Bool {
-        for move in moves {
+        for move in moves.map({ PodMove($0) }) {
             guard let pod = try await reader.pod(named: move.pod), pod.metadata.uid == move.uid,
                 let due = pod.metadata.deletionTimestamp, now - due <= Self.overdueMax
             else { continue }
             awaitedUntil = now + Self.placementMax
         }
         return now >= awaitedUntil
+    }
+
+    /// An event for each node that they have freed.
+    func freedNodes(in cluster: any MovedCluster) async throws(APIError) -> [MoveEvent] {
+        let sources: Set<String> = Set(moves.map { PodMove($0) }.filter(\.freesSource).map(\.from))
+        let freed: Set<String> = try await cluster.ask { engine in sources.filter { !engine.isInUse(nodeNamed: $0) } }
+        return freed.sorted().map { .freed(node: $0) }
     }
 }

@@ -16,7 +16,8 @@ extension PolicyRun {
         var planned: [MartletSchedulingV1.PodMove] = rebalancing?.planned.map { .init($0.planned) } ?? []
         if progress.request.mode == .plan { planned = progress.plan?.result.moves ?? [] }
         for index in planned.indices { planned[index].phase = "Planned" }
-        return ((rebalancing?.loop.running ?? []) + cordoned.loop.running).map(\.message) + planned
+        let running: [Move] = (rebalancing?.loop.running ?? []) + cordoned.loop.running
+        return (inherited?.moves ?? []) + running.map(\.message) + planned
     }
 
     private var status: MartletSchedulingV1.RebalanceStatus {

@@ -40,7 +40,7 @@ struct PolicyRun {
     private var moved = MovedPods()
     /// nil once an earlier leader's moves have ended.
     private var leftovers: Leftovers? = Leftovers(of: .policy)
-    private var inherited: InheritedEvictions?
+    private(set) var inherited: InheritedEvictions?
     /// Whether the last write of the status has failed.
     private var isUnpublished: Bool = false
 
@@ -103,7 +103,9 @@ struct PolicyRun {
 
     private mutating func endLeftovers() async throws(APIError) {
         if var evictions = inherited {
-            inherited = try await evictions.step(reader: cluster.reader, now: now) ? nil : evictions
+            let isOver: Bool = try await evictions.step(reader: cluster.reader, now: now)
+            if isOver { note(try await evictions.freedNodes(in: cluster), isOfPlan: false) }
+            inherited = isOver ? nil : evictions
         }
         guard var current = leftovers else { return }
         leftovers = try await current.step(in: cluster, reader: cluster.reader) ? nil : current
