@@ -140,7 +140,9 @@ struct Repository {
 
     /// Returns why the values of a file of a unit are not printed, if they are not.
     func privacy(ofFile file: String, in unit: Unit) -> Privacy? {
-        unit.needsRendering ? unit.privacy : Privacy(ofFile: Path(resolving: file), options)
+        guard !unit.needsRendering else { return unit.privacy }
+        let path = Path(resolving: file)
+        return Privacy(ofFile: options.tracked.plainManifests.contains(path) ? nil : path, options)
     }
 
     /// The number of templates that no rendered release of their chart has output for.
