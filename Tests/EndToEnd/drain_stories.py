@@ -71,7 +71,7 @@ class Workload:
     @property
     def can_surge(self) -> bool:
         """With a spread over zones, only the last ready pod does."""
-        return self.kind == DEPLOYMENT and self.strategy == "surge" and self.tie not in ("disk", "affinity")
+        return self.kind == DEPLOYMENT and self.strategy == "surge" and self.tie is None
 
     @property
     def ready_by_budget(self) -> int:

@@ -264,11 +264,14 @@ def test_drains_of_two_nodes_take_one_pod_of_a_workload_at_a_time(site: Site) ->
 
 def test_pods_stay_for_a_budget_and_for_lack_of_room(site: Site) -> None:
     with site.only_node() as node:
-        site.serve(["web"], spec={"nodeSelector": {"kubernetes.io/hostname": node}})
+        site.kubectl("label", "node", node, "pool=only", "--overwrite")
+        site.serve(["web"], spec={"nodeSelector": {"pool": "only"}})
         site.run("db", "100m", kind="statefulsets")
     site.kubectl("create", "poddisruptionbudget", "db", "--selector=app=db", "--min-available=1")
     eventually(lambda: site.must("GET", f"{BUDGETS}/db")["status"]["currentHealthy"] == 1)
     before = site.places()
+    plan = site.martlet("drain", node, "--dry-run").stdout
+    assert "will wait for these:\n  Deployment default/web\n" in plan and "leaves 0" not in plan, plan
     done = site.martlet("drain", node, "--yes", "--json", "--timeout=10s")
     reasons = {pod["workload"]: pod["reason"] for pod in json.loads(done.stdout)["pods"]}
     assert done.returncode == 1 and "--allow-downtime" in done.stderr and "--disable-eviction" in done.stderr
@@ -467,20 +470,27 @@ def test_a_drain_does_not_wait_for_a_surge_that_has_no_node(site: Site) -> None:
     assert {node for _, node in site.places()} == {None, *nodes[1:]}
 
 
-def test_pods_that_require_each_others_node_leave_together_or_not_at_all(site: Site) -> None:
+def test_pods_that_require_each_others_node_leave_together(site: Site) -> None:
     nodes = site.only_nodes(2)
     term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "close"}}}
     affinity = {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
     site.put("close", nodes[:1] * 3, spec={"affinity": affinity})
     plan = json.loads(site.martlet("drain", nodes[0], "--dry-run", "--json").stdout)
-    assert ["--allow-downtime" in pod["reason"] for pod in plan["pods"]] == [True] * 3
-    drain = site.start("drain", nodes[0], "--probation=0s")
-    assert any("waiting" in line and "each other's node" in line for line in drain.stdout)
-    drain.send_signal(signal.SIGINT)
-    assert drain.wait(PATIENCE_SECONDS) == 1
-    eventually(lambda: site.places() == {("close", nodes[0]): 3})
-    assert site.martlet("drain", nodes[0], "--yes", "--allow-downtime").returncode == 0
+    assert plan["downtime"] == ["Deployment default/close", "Service default/close"]
+    assert site.martlet("drain", nodes[0], "--yes", "--probation=0s").returncode == 0
     eventually(lambda: site.places() == {("close", nodes[1]): 3})
+
+
+def test_the_plan_lists_the_downtime_of_pinned_pods(site: Site) -> None:
+    nodes = site.only_nodes(3)
+    site.put("web", nodes[:1], spec={"nodeSelector": {"kubernetes.io/hostname": nodes[0]}})
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": nodes[:2]}]}
+    affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}
+    site.run("db", "100m", 3, kind="statefulsets", spec={"affinity": affinity})
+    plan = json.loads(site.martlet("drain", *nodes[:2], "--dry-run", "--json").stdout)
+    assert plan["downtime"] == ["Deployment default/web", "Service default/web", "StatefulSet default/db"]
+    done = site.martlet("drain", *nodes[:2], "--yes", "--probation=0s")
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_a_drain_waits_for_a_replacement_that_restarts_once(site: Site) -> None:

@@ -153,9 +153,40 @@ struct DrainTests {
         let drain: ModelCommand = world.drain("n0")
         try await world.run(seconds: 900)
         #expect(drain.hasSaid("has no node") && drain.hasSaid("--allow-downtime") && !drain.isOver)
+        #expect(drain.plan?.downtime == [] && drain.plan?.waitsFor.contains(world.workloads[0].title) == true)
         try world.addNode("new")
         try await world.finish()
         #expect(drain.hasSucceeded && world.outages == [])
+    }
+
+    @Test(
+        "lists the downtime of pods that are confined to its node, and ends",
+        arguments: [
+            "nodeSelector: {kubernetes.io/hostname: n0},",
+            "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: "
+                + "[{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [n0, gone]}]}]}}},",
+            "affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+                + "[{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}]}},",
+        ], [1, 3])
+    func confined(spec: String, replicas: Int) async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        try await world.add(ModelWorkload("web", cpu: "100m", spec: spec), on: Array(repeating: "n0", count: replicas))
+        let drain: ModelCommand = world.drain("n0")
+        #expect(try await world.run(seconds: 200) { _ in drain.hasSucceeded })
+        #expect(drain.plan?.downtime.contains("Deployment default/web") == true && drain.plan?.waitsFor == [])
+    }
+
+    @Test("expects no wait for a pod that requires the node of one that moves after it")
+    func follower() async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        let rule: String =
+            "affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+            + "[{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: db}}}]}},"
+        try await world.add(ModelWorkload("db", cpu: "100m"), on: ["n0"])
+        try await world.add(ModelWorkload("app", spec: rule), on: ["n0"])
+        let drain: ModelCommand = world.drain("n0")
+        #expect(try await world.run(seconds: 200) { _ in drain.hasSucceeded })
+        #expect(drain.plan?.downtime == [] && drain.plan?.waitsFor == [])
     }
 
     @Test("begins the probation again after a restart")

@@ -15,7 +15,11 @@ import Testing
         var smooths = false
         private var random: SeededRandom
 
-        init(seed: UInt64) {
+        /// Freeing nodes may put replicas together, so only such workloads keep a balancing from undoing that.
+        private let mayShareNodes: Bool
+
+        init(seed: UInt64, mayShareNodes: Bool = false) {
+            self.mayShareNodes = mayShareNodes
             random = SeededRandom(seed: seed)
             contents.nowSeconds = 100_000
             contents.nodes = (10..<22).map {
@@ -37,6 +41,11 @@ import Testing
             case 0: rules.spread = [constraint]
             case 1: rules.preferredSpread = [constraint]
             default: break
+            }
+            if mayShareNodes, !(rules.spread + rules.preferredSpread).contains(where: \.isOverNodes) {
+                rules.spread.append(
+                    SpreadConstraint(
+                        topologyKey: NodeDescription.hostnameLabel, skewMax: 100, selector: constraint.selector))
             }
             let (replicas, milliCPU) = (2 + random.below(6), random.pick([50.0, 100, 300, 600, 1500]))
             contents.owners[name] = OwnerDescription(replicas: replicas, canSurge: true)
@@ -114,7 +123,7 @@ import Testing
     @Test(arguments: [(false, 20), (true, 6)]) func movesNoPodBackUnderNoise(alsoPacking: Bool, percent: Int) {
         var counts = [0, 0]
         for seed in Seeds.of(1...30) {
-            var cluster = Cluster(seed: seed)
+            var cluster = Cluster(seed: seed, mayShareNodes: alsoPacking)
             var left: [PodName: Set<String>] = [:]
             for round in 0..<36 {
                 for move in cluster.run(balancing: !alsoPacking || round % 2 == 0, noisePercent: percent).moves {
@@ -167,7 +176,7 @@ import Testing
 
     @Test func andPackingComeToRestTogether() {
         for seed in Seeds.of(1...100) {
-            var cluster = Cluster(seed: seed)
+            var cluster = Cluster(seed: seed, mayShareNodes: true)
             _ = cluster.run(balancing: true)
             _ = cluster.run(balancing: false)
             cluster.contents.nowSeconds += 7200

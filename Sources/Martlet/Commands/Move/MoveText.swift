@@ -42,7 +42,9 @@ struct MoveText: Sendable {
     }
 
     private func downtime(_ report: MoveReport) -> [String] {
-        list("These have no other ready pod, and no replacement can start first:", report.downtime)
+        list("These lose their last ready pod or their majority, as no replacement can start first:", report.downtime)
+            + list("No other node can take the replacements now, so the drain will wait for these:", report.waitsFor)
+            + (report.waitsFor.isEmpty ? [] : ["Add a node, or accept their downtime with --allow-downtime."])
             + list("This is not checked:", report.unchecked)
     }
 
@@ -55,6 +57,7 @@ struct MoveText: Sendable {
         func count(_ method: MoveReport.RemovalMethod) -> Int { report.pods.count { $0.method == method } }
         let ways = "\(count(.surge)) by surge, \(count(.eviction)) by eviction"
         let moved: String = (count(.surge) + count(.eviction)).counting("pod")
+        if !report.waitsFor.isEmpty { return ["The drain has to remove \(moved) (\(ways)), and cannot finish yet."] }
         if isDrain { return ["The drain removes \(moved) (\(ways)), and leaves \(count(.stay))."] }
         let empty: [String] =
             report.emptyNodes.isEmpty
@@ -125,6 +128,7 @@ struct MoveText: Sendable {
         fields.add("executed", outcome == .executed)
         fields.add("pods", json: JSONFields.list(pods))
         fields.add("downtime", json: JSONFields.list(report.downtime.map(JSONFields.quoted)))
+        fields.add("waitsFor", json: JSONFields.list(report.waitsFor.map(JSONFields.quoted)))
         fields.add("notChecked", json: JSONFields.list(report.unchecked.map(JSONFields.quoted)))
         fields.add("preempted", json: JSONFields.list([]))
         fields.add("freedNodes", json: JSONFields.list(report.freedNodes.map(JSONFields.quoted)))

@@ -20,7 +20,7 @@ struct RebalanceCommand: AsyncParsableCommand {
                 martlet rebalance --cordon --node-selector pool=general
 
             With --balance, it frees no node. It makes the fewest moves that restore the pods' spread constraints, \
-            spread replicas evenly over zones, and relieve overloaded nodes. It undoes a move if the scheduler \
+            spread replicas over zones and nodes, and relieve overloaded nodes. It undoes a move if the scheduler \
             chooses a node that does not help, so it leaves most pods alone that cannot surge:
 
                 martlet rebalance --balance --max-usage-percent 75

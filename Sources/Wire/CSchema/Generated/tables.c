@@ -5165,7 +5165,7 @@ static const martlet_field martlet__scheduling__v1__scheduling_simulation_status
 };
 
 static const martlet_field martlet__scheduling__v1__imbalance_fields[] = {
-  {"reason", 0, 0, 1, 2, 0, 0, "TopologySpread for a constraint of the pods, Zones, or Usage."},
+  {"reason", 0, 0, 1, 2, 0, 0, "TopologySpread for a constraint of the pods, Zones, Nodes, or Usage."},
   {"subject", 0, 0, 2, 2, 0, 0, "The workload or the node, such as \"Deployment shop/web\" or \"Node node-1\"."},
   {"message", 0, 0, 3, 2, 0, 0, "The state before the plan, as text."},
   {"obstacle", 0, 0, 4, 0, 0, 0, "Why the plan does not repair it completely. Empty if it does."},

@@ -46,7 +46,8 @@ enum SchedulingPolicyRules {
             }
             guard !move.balances.isEmpty else { continue }
             errors.oneOf(
-                ["TopologySpread", "Usage", "Zones"], "spec.rebalance.plan.moves[\(index)].balances", move.balances)
+                ["Nodes", "TopologySpread", "Usage", "Zones"], "spec.rebalance.plan.moves[\(index)].balances",
+                move.balances)
         }
     }
 

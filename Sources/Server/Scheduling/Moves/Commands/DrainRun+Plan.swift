@@ -5,7 +5,7 @@ import Scheduler
 import SchedulerEngine
 import Wire
 
-// The plan that a drain shows. It states facts about the present cluster, and only its targets are a forecast.
+// The plan that a drain shows. It states facts about the present cluster, and only its targets and waits are a forecast.
 
 extension DrainRun {
     mutating func prepare() async throws(APIError) {
@@ -13,6 +13,7 @@ extension DrainRun {
         report.unchecked += try await cluster.unchecked()
         let present: [CoreV1.Pod] = try await pods()
         let leaving: [Move] = try await moves(of: present.filter { drain.missingFlag(for: $0) == nil })
+        await addForecast()
         report.pods = drain.allowsDowntime ? try await entries(evicting: leaving) : try await entries(moving: leaving)
         if let probation = leaving.map(\.probation).min(), probation < settings.probation, !drain.allowsDowntime {
             report.shortenedProbation = probation
@@ -23,7 +24,12 @@ extension DrainRun {
             report.pods.append(MoveReport.Pod(pod.described, .stay, problem))
         }
         report.downtime = Set(report.pods.flatMap(\.outages)).sorted()
-        await addForecast()
+        report.waitsFor = Set(report.waitsFor).subtracting(report.downtime).sorted()
+        for (index, entry) in report.pods.enumerated() where entry.method != .stay {
+            report.pods[index].to = report.plan.moves.first { $0.uid == entry.uid }?.to ?? ""
+            guard let kept = lackOfPlace(for: entry.name) else { continue }
+            report.pods[index].reason += (entry.reason.isEmpty ? "" : "; ") + kept.message
+        }
     }
 
     /// With `--allow-downtime`, all pods leave at once.
@@ -39,46 +45,45 @@ extension DrainRun {
         return entries
     }
 
-    private func entries(moving moves: [Move]) async throws(APIError) -> [MoveReport.Pod] {
+    private mutating func entries(moving moves: [Move]) async throws(APIError) -> [MoveReport.Pod] {
         var trial = MoveLoop(cluster, mover: .command)
         for move in moves { trial.add(move) }
         let previews: [String: MovePreview] = try await trial.previews()
-        let unreplaced: Set<PodName> = Set(moves.filter { $0.owner == nil }.map(\.pod.name))
+        let unreplaced: Set<PodName> = Set(moves.filter { $0.owner == nil || $0.isConfined }.map(\.pod.name))
+        let placeless: Set<PodName> = unreplaced.union(moves.map(\.pod.name).filter { lackOfPlace(for: $0) != nil })
         var entries: [MoveReport.Pod] = []
         for move in moves {
             guard let preview = previews[move.uid] else {
                 entries.append(MoveReport.Pod(move.pod, .eviction, "it is terminating already"))
                 continue
             }
-            var entry: MoveReport.Pod = Self.entry(for: move, preview)
-            entry.outages = preview.outages(without: unreplaced)
+            let outages: [String] = preview.outages(without: unreplaced)
+            var entry: MoveReport.Pod = Self.entry(for: move, preview, isListed: outages.contains(move.workload))
+            entry.outages = outages
+            report.waitsFor += preview.outages(without: placeless)
             try await addSwitchovers(to: &entry, preview)
             entries.append(entry)
         }
         return entries
     }
 
-    private static func entry(for move: Move, _ preview: MovePreview) -> MoveReport.Pod {
+    private static func entry(for move: Move, _ preview: MovePreview, isListed: Bool) -> MoveReport.Pod {
         let gate: Gate = preview.gate
         let surges: Bool = preview.surgeObstacle == nil
-        if let loss = preview.admission?.loss, !surges {
-            return MoveReport.Pod(
-                move.pod, .stay, "\(Gate.Obstacle.lacks(loss).message); --allow-downtime accepts that")
-        }
-        if let tie = gate.tie, gate.pod.isReady, surges || gate.siblings.contains(where: \.isReady) {
-            let reason: String = Gate.Obstacle.tied(tie).message
-            return MoveReport.Pod(move.pod, .stay, "\(reason); --allow-downtime accepts that")
+        let isProtected: Bool = gate.workload != nil && gate.pod.isReady && !isListed
+        let lacks: Gate.Obstacle? = surges ? nil : preview.admission?.loss.map(Gate.Obstacle.lacks)
+        if let obstacle = lacks ?? (isProtected ? gate.tie.map(Gate.Obstacle.tied) : nil) {
+            return MoveReport.Pod(move.pod, .stay, "\(obstacle.message); --allow-downtime accepts that")
         }
         let ready: Int = gate.siblings.count(where: \.isReady)
-        if gate.pod.isReady, !surges, (1..<gate.provenMin).contains(ready) {
+        if isProtected, !surges, (1..<gate.provenMin).contains(ready) {
             let reason = "an eviction would leave \(ready) of \(gate.replicas) pods ready, which may cause downtime"
             return MoveReport.Pod(move.pod, .stay, reason)
         }
-        let isDeployment: Bool = move.pod.workloadTitle.hasPrefix("Deployment ")
         // The extra pod of a surge may satisfy a budget.
         let refusal: APIError? = preview.refusal.flatMap { surges && $0.isOfDisruptionBudget ? nil : $0 }
         let notes: [String?] = [
-            isDeployment ? preview.surgeObstacle : nil,
+            move.isConfined || move.pod.workloadTitle.hasPrefix("Deployment ") ? preview.surgeObstacle : nil,
             preview.admission.flatMap { $0.exceedsQuota ? nil : $0.objection }.map { "in a dry run, \($0)" },
             refusal.map { "its eviction is refused now: \($0.message)" },
         ]
@@ -109,11 +114,10 @@ extension DrainRun {
             limits.options.permissions = [.criticalPods, .emptyDir, .jobs, .singleReplicas]
             report.plan = try await cluster.plan(limits)
         } catch { report.unchecked.append("which nodes the replacements get: \(error.message)") }
-        let placeless: [String] = [KeptNode.Reason.noRoom, .topologySpread, .localData, .pinned].map(\.rawValue)
-        for (index, entry) in report.pods.enumerated() where entry.method != .stay {
-            report.pods[index].to = report.plan.moves.first { $0.uid == entry.uid }?.to ?? ""
-            let kept = report.plan.keptNodes.first { $0.pod == "\(entry.name)" && placeless.contains($0.reason) }
-            if let kept { report.pods[index].reason += (entry.reason.isEmpty ? "" : "; ") + kept.message }
-        }
+    }
+
+    private func lackOfPlace(for pod: PodName) -> MartletSchedulingV1.KeptNode? {
+        let reasons: [String] = [KeptNode.Reason.noRoom, .topologySpread, .pinned].map(\.rawValue)
+        return report.plan.keptNodes.first { $0.pod == "\(pod)" && reasons.contains($0.reason) }
     }
 }

@@ -42,12 +42,14 @@ struct DrainRun: CommandRun {
 
     /// All probations of one workload together take at most a tenth of the timeout.
     func moves(of pods: [CoreV1.Pod]) async throws(APIError) -> [Move] {
-        let planned: [PodMove] = pods.map {
-            PodMove(pod: $0.name, uid: $0.metadata.uid, from: $0.spec.nodeName, to: "")
-        }
-        let known: [PodDescription?] = try await cluster.ask { engine in planned.map { engine.pod(of: $0) } }
-        var moves: [Move] = pods.indices.map {
-            Move(planned[$0], pod: known[$0] ?? pods[$0].described, probation: settings.probation, now: cluster.now)
+        let (owners, nodes) = (cluster.owners, Set(drain.nodes))
+        var moves: [Move] = try await cluster.ask { [probation = settings.probation, now = cluster.now] engine in
+            pods.map { pod in
+                let planned = PodMove(pod: pod.name, uid: pod.metadata.uid, from: pod.spec.nodeName, to: "")
+                var move = Move(planned, pod: engine.pod(of: planned) ?? pod.described, probation: probation, now: now)
+                move.isConfined = engine.isConfined(move.pod, move.owner.flatMap { owners[$0] }, to: nodes)
+                return move
+            }
         }
         guard let timeout = settings.timeout else { return moves }
         let rounds: [String: Int] = Dictionary(moves.map { ($0.workload, 1) }, uniquingKeysWith: +)
@@ -75,12 +77,11 @@ struct DrainRun: CommandRun {
             if drain.allowsDowntime || move.pod.isBeingDeleted { direct.append(move) } else { loop.add(move) }
         }
         downtime = try await ObservedDowntime(moving: all.map(\.pod), in: cluster)
-        report.downtime = []
+        (report.downtime, report.waitsFor) = ([], [])
     }
 
     mutating func step() async -> Bool {
-        var events: [MoveEvent] = await evictDirectly()
-        events += await loop.step()
+        let events: [MoveEvent] = await evictDirectly() + loop.step()
         for event in events { cluster.say(event) }
         await downtime.observe(events, in: cluster)
         guard report.failure == nil else { return loop.moves.isEmpty }

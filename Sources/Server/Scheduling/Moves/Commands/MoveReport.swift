@@ -21,7 +21,7 @@ package struct MoveReport: Sendable {
         package var workload: String
         /// Why it does not surge. In a result: why it is still there.
         package var reason = ""
-        /// What has no other ready pod, and no replacement that starts first: its workload, Services and budgets.
+        /// What loses its last ready pod or its majority when the pod leaves: its workload, Services and budgets.
         package var outages: [String] = []
         package var hasLeft = false
         var uid: String
@@ -44,6 +44,8 @@ package struct MoveReport: Sendable {
     package var plan = MartletSchedulingV1.SchedulingSimulationStatus()
     /// In a plan, the outages of its pods. In a result, what was observed without a ready pod.
     package var downtime: [String] = []
+    /// For whose sake a drain will wait, by the forecast that no other node takes the replacements.
+    package var waitsFor: [String] = []
     /// What could not be read.
     package var unchecked: [String] = []
     /// The shortest probation, if `--timeout` limits it.

@@ -42,6 +42,8 @@ struct Move: Sendable {
     var probation: Duration
     /// The titles whose downtime the user has confirmed.
     var acceptedDowntime: Set<String> = []
+    /// Whether its own spec lets no replacement start outside of the drained nodes while it runs.
+    var isConfined: Bool = false
     /// UID of the pod's controller. For a detached pod, that is still its ReplicaSet.
     var owner: String?
 

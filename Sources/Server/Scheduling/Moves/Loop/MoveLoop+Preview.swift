@@ -18,14 +18,17 @@ struct MovePreview {
     /// The labels of the replacement that starts first; nil if none does.
     var surgeLabels: Labels?
 
-    /// What has no other ready pod, and no replacement that starts first.
+    /// What loses its last ready pod or its majority, because no replacement starts first.
     ///
-    /// - Parameter unreplaced: Pods that leave too, and have no controller.
+    /// - Parameter unreplaced: Pods that leave, and whose replacements do not start meanwhile. May include this one.
     func outages(without unreplaced: Set<PodName> = []) -> [String] {
+        let labels: Labels? = unreplaced.contains(gate.pod.name) ? nil : surgeLabels
         let lost: [Dependent] = gate.dependents.filter {
-            unreplaced.isSuperset(of: $0.others) && !$0.isServed(by: surgeLabels)
+            unreplaced.isSuperset(of: $0.others) && !$0.isServed(by: labels)
         }
-        return Set(lost.map(\.title)).sorted()
+        let left: Int = gate.replicas - ([gate.pod] + gate.siblings).count { unreplaced.contains($0.name) }
+        let quorum: [String] = gate.provenMin > max(1, left) ? gate.workload.map { [$0] } ?? [] : []
+        return Set(lost.map(\.title) + quorum).sorted()
     }
 
     /// Why an optional move would fail.

@@ -108,6 +108,7 @@ struct WorkloadState {
 
     /// Why the pod's replacement cannot start first; nil if it can.
     func surgeObstacle(for move: Move, _ gate: Gate) -> String? {
+        if move.isConfined { return "its replacement is confined to the drained nodes" }
         var pod: PodDescription = move.pod
         pod.mobility.isReady = gate.pod.isReady
         let hasPeer: Bool = gate.siblings.contains { $0.isReady && !$0.isDetached || $0.unschedulability != nil }

@@ -14,7 +14,7 @@ extension RebalancingSession {
             let purpose: String =
                 switch move.planned.balances {
                 case .usage: "relieve \(move.planned.from)"
-                case .topologySpread, .zones: "spread its workload evenly"
+                case .topologySpread, .zones, .nodes: "spread its workload evenly"
                 case nil: "free \(move.planned.from)"
                 }
             let message: String = "Evicted to \(purpose)\(move.isDetached ? "; its replacement is available" : "")"

@@ -158,6 +158,11 @@ struct VolumeBindings: Sendable {
             if volumes[claim.volumeName]?.isLocal == true {
                 description.mobility.anchor = description.mobility.anchor ?? .localData
             }
+            if !user.isEphemeral, let volume = volumes[claim.volumeName], let terms = volume.nodes,
+                volume.isLocal || terms.allSatisfy(\.namesNodes)
+            {
+                description.mobility.volumePins.append(terms)
+            }
             if claim.isForOneNode, !user.isEphemeral { description.mobility.singleNodeClaims.append(user.name) }
             if claim.isExclusive { description.volumes.exclusiveClaims.append(user.name) }
             if let volume = attached(claim, name.claim(user)) { description.volumes.attached.insert(volume) }

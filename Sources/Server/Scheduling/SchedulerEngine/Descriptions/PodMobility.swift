@@ -36,6 +36,8 @@ public struct PodMobility: Hashable, Sendable {
     public var localVolumes: [String] = []
     /// Names of its claims that only one node can mount at a time.
     public var singleNodeClaims: [String] = []
+    /// The node affinity of each volume that is local or names its nodes, and that a replacement would use too.
+    public var volumePins: [[NodeSelectorTerm]] = []
     /// Whether it has a generic ephemeral volume, which each new pod gets anew.
     public var hasEphemeralClaim = false
     /// Until this time, in seconds since 1970, Karpenter does not remove its node.
@@ -74,6 +76,29 @@ extension PodDescription {
             && interPodRules.antiAffinity.allSatisfy { $0.topologyKey == NodeDescription.hostnameLabel }
     }
 
+    /// Whether its required affinity to pods like itself keeps a second pod on its node.
+    var requiresOwnNode: Bool {
+        let terms: [PodAffinityTerm] = interPodRules.affinity
+        return terms.contains { $0.topologyKey == NodeDescription.hostnameLabel }
+            && terms.allSatisfy {
+                $0.selector?.accepts(labels) == true
+                    && ($0.namespaces.contains(name.namespace) || $0.namespaceSelector != nil)
+            }
+    }
+
+    /// Whether its replacement or one of its volumes names its nodes, and none of them is among these.
+    ///
+    /// Any other selector is no pin, even if no node matches it now, because such a node may be added.
+    func isPinned(awayFrom nodes: [NodeDescription], _ owner: OwnerDescription?) -> Bool {
+        let wanted: NodeDemand = owner?.templateDemand ?? demand
+        if let name = wanted.nodeName { return !nodes.contains { $0.name == name } }
+        let namesNodes: Bool =
+            wanted.nodeSelector[NodeDescription.hostnameLabel] != nil
+            || wanted.required?.allSatisfy(\.namesNodes) == true
+        return namesNodes && !nodes.contains(where: wanted.matchesAffinity)
+            || mobility.volumePins.contains { terms in !nodes.contains { node in terms.contains { $0.matches(node) } } }
+    }
+
     /// Whether it is the pod of a surge that its ReplicaSet does not control.
     var isExtra: Bool { mobility.isDetached || replaces != nil && mobility.ownerKind == "Deployment" }
 
@@ -89,6 +114,7 @@ extension PodDescription {
         if isLocal || isTiedToNode || mobility.anchor == .pinned || owner.templateDemand?.nodeName != nil {
             return "it is tied to its node"
         }
+        if requiresOwnNode { return "its affinity would keep the replacement on its node" }
         if mobility.anchor == .podGroup { return "it is in a PodGroup" }
         let constraints: [SpreadConstraint] = interPodRules.spread + interPodRules.preferredSpread
         if mayBeSkewed, constraints.contains(where: { !$0.countsPeers }) {
@@ -121,6 +147,13 @@ extension PodDescription {
     public var workloadTitle: String {
         let (kind, name) = workload
         return "\(kind) \(name)"
+    }
+}
+
+extension NodeSelectorTerm {
+    /// Whether it lists its nodes, by name or by hostname.
+    public var namesNodes: Bool {
+        nodeNames != nil || expressions.contains { $0.key == NodeDescription.hostnameLabel && $0.operator == .in }
     }
 }
 

@@ -15,9 +15,7 @@ extension SchedulerEngine {
 
     /// The nodes that are not ready, or cannot be reached.
     public var failedNodes: Set<String> {
-        var names: Set<String> = []
-        for case let info? in table.nodes where !info.description.isHealthy { names.insert(info.description.name) }
-        return names
+        Set(table.nodes.compactMap { $0?.description.isHealthy == false ? $0?.description.name : nil })
     }
 
     /// The pod of a move; nil if it is gone or terminating.
@@ -41,18 +39,28 @@ extension SchedulerEngine {
     /// Why a replacement cannot run elsewhere while other pods stay on the pod's node, as a clause; nil if it can.
     public func tie(of pod: PodDescription) -> String? {
         if let claim = sharedClaim(of: pod) { return "it shares the ReadWriteOnce claim \(claim) with another pod" }
-        let terms: [PodAffinityTerm] = pod.interPodRules.affinity
+        let isTied: Bool = pod.requiresOwnNode && nodesOfPeers(of: pod) == [pod.nodeName ?? ""]
+        return isTied ? "it and other pods require each other's node" : nil
+    }
+
+    /// Whether the pod's own pins or affinity let no replacement start outside of some nodes while it runs.
+    public func isConfined(_ pod: PodDescription, _ owner: OwnerDescription?, to names: Set<String>) -> Bool {
+        let others: [NodeDescription] = table.nodes.compactMap { $0?.description }.filter { !names.contains($0.name) }
+        if pod.isPinned(awayFrom: others, owner) { return true }
+        guard let peers = nodesOfPeers(of: pod) else { return false }
+        let used: [NodeDescription] = peers.union([pod.nodeName ?? ""]).compactMap { node(named: $0) }
+        let keys: [String] = pod.interPodRules.affinity.map(\.topologyKey)
+        return !others.contains { to in keys.allSatisfy { key in used.contains { $0.labels[key] == to.labels[key] } } }
+    }
+
+    /// Where the other pods run that the pod's required affinity selects; nil unless that selects the pod too.
+    private func nodesOfPeers(of pod: PodDescription) -> Set<String>? {
         func isRequired(_ other: PodDescription) -> Bool {
-            terms.allSatisfy { interPod.selects($0, other.name.namespace, other.labels) }
+            pod.interPodRules.affinity.allSatisfy { interPod.selects($0, other.name.namespace, other.labels) }
         }
-        guard terms.contains(where: { $0.topologyKey == NodeDescription.hostnameLabel }), isRequired(pod) else {
-            return nil
-        }
-        let others: [PodDescription] = pods.values.map(\.description).filter {
-            $0.name != pod.name && !$0.isBeingDeleted && isRequired($0)
-        }
-        let nodes: Set<String> = Set(others.compactMap(\.nodeName))
-        return nodes == [pod.nodeName ?? ""] ? "it and other pods require each other's node" : nil
+        guard !pod.interPodRules.affinity.isEmpty, isRequired(pod) else { return nil }
+        let others: [PodDescription] = pods.values.map(\.description).filter { $0.name != pod.name }
+        return Set(others.filter { !$0.isBeingDeleted && isRequired($0) }.compactMap(\.nodeName))
     }
 
     /// The workloads, Services and budgets of some pods, by title, and whether one of these pods serves each.

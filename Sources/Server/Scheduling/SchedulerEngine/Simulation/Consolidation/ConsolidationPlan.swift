@@ -91,6 +91,7 @@ public struct Imbalance: Equatable, Sendable {
     public enum Reason: String, CaseIterable, Sendable {
         case topologySpread = "TopologySpread"
         case zones = "Zones"
+        case nodes = "Nodes"
         case usage = "Usage"
     }
 

@@ -1,7 +1,7 @@
 // Restoring the spread of pods, and relieving overloaded nodes.
 //
 // No move of any plan raises the moves that a ``SpreadGoal`` needs, or takes a node near the usage limit. So balancing ends,
-// and packing does not undo it.
+// and packing does not undo it. The exception is the goal over nodes, which comes last and yields to the others.
 
 extension ConsolidationPlanner {
     /// A node that stays overloaded loses only pods that use this fraction of it.
@@ -14,49 +14,71 @@ extension ConsolidationPlanner {
         case overload(node: Int)
     }
 
+    private struct Finding {
+        var problem: Problem
+        var imbalance: Imbalance
+        /// Why it remains.
+        var cause: KeptNode.Cause?
+        var hasMoves: Bool = false
+
+        /// Whether replicas share a node only for the sake of another goal.
+        var isAsEvenAsAllowed: Bool { imbalance.reason == .nodes && !hasMoves && cause?.reason == .skew }
+    }
+
     mutating func balance() {
         targets = engine.table.nodes.indices.filter { acceptsMoves($0) }
-        var findings: [(problem: Problem, imbalance: Imbalance)] = skews() + overloads()
+        var findings: [Finding] = skews(.topologySpread) + skews(.zones) + overloads()
+        repair(&findings)
+        // Those moves have separated some replicas, and may have joined others.
+        findings += skews(.nodes)
+        repair(&findings)
+        plan.imbalances = findings.filter { !$0.isAsEvenAsAllowed }.map(\.imbalance)
+    }
+
+    private mutating func repair(_ findings: inout [Finding]) {
         var count: Int
         // One repair can make room for another.
         repeat {
             count = plan.moves.count
             for index in findings.indices {
-                findings[index].imbalance.obstacle =
+                let before: Int = plan.moves.count
+                findings[index].cause =
                     switch findings[index].problem {
-                    case .skew(let goal, let pods): spread(pods, goal)?.message
-                    case .overload(let node): relieve(node)?.message
+                    case .skew(let goal, let pods): spread(pods, goal)
+                    case .overload(let node): relieve(node)
                     }
+                findings[index].imbalance.obstacle = findings[index].cause?.message
+                if plan.moves.count > before { findings[index].hasMoves = true }
             }
         } while plan.moves.count > count
-        plan.imbalances = findings.map(\.imbalance)
     }
 
     // MARK: Spread
 
-    private mutating func skews() -> [(problem: Problem, imbalance: Imbalance)] {
+    private mutating func skews(_ reason: Imbalance.Reason) -> [Finding] {
         var groups: [(goal: SpreadGoal, pods: [PodEntry])] = []
         var indices: [SpreadGoal.Identity: Int] = [:]
         for pod in nodesInUse.flatMap({ tenants(of: $0) }).sorted(by: { $0.number < $1.number }) {
-            for goal in spreadGoals.goals(of: pod.podClass, in: &engine) {
+            for goal in spreadGoals.goals(of: pod.podClass, in: &engine) where goal.reason == reason {
                 let index: Int = indices[goal.identity] ?? groups.count
                 indices[goal.identity] = index
                 if index == groups.count { groups.append((goal, [])) }
                 groups[index].pods.append(pod)
             }
         }
-        var found: [(problem: Problem, imbalance: Imbalance)] = []
-        // What pods ask for comes first.
-        for (goal, pods) in groups.filter({ $0.goal.reason != .zones }) + groups.filter({ $0.goal.reason == .zones }) {
+        var found: [Finding] = []
+        for (goal, pods) in groups {
+            // Spares most workloads the count over all nodes.
+            if reason == .nodes, Set(pods.compactMap(\.replicaNode)).count == pods.count { continue }
             let counts: [Int] = goal.counts(in: &engine).sorted(by: >)
             guard goal.movesNeeded(counts) > 0, let most = counts.first, let least = counts.last else { continue }
             let numbers: String =
                 counts.count <= 6 ? counts.map(String.init).joined(separator: "/") : "from \(least) to \(most) each"
-            let rule: String = goal.reason == .zones ? "" : ", and maxSkew is \(goal.identity.skewMax)"
+            let rule: String = reason == .topologySpread ? ", and maxSkew is \(goal.identity.skewMax)" : ""
             let imbalance = Imbalance(
                 reason: goal.reason, subject: pods[0].description.workloadTitle,
                 message: "its pods are spread \(numbers) over \(goal.domainsName)\(rule)")
-            found.append((.skew(goal, pods: pods), imbalance))
+            found.append(Finding(problem: .skew(goal, pods: pods), imbalance: imbalance))
         }
         return found
     }
@@ -119,7 +141,7 @@ extension ConsolidationPlanner {
     // MARK: Usage
 
     /// The busiest first.
-    private func overloads() -> [(problem: Problem, imbalance: Imbalance)] {
+    private func overloads() -> [Finding] {
         let nodes: [Int] = engine.table.nodes.indices.filter { node in
             isMeasured(node) && excess(trial.used[node], on: node) > 0
                 && engine.table.nodes[node].map { limits.options.nodes.accepts($0.description.labels) } == true
@@ -131,7 +153,7 @@ extension ConsolidationPlanner {
                 reason: .usage, subject: "Node \(engine.nodeName(at: node) ?? "")",
                 message: "it uses \(percent) % of its \(load.x >= load.y ? "CPU" : "memory"), "
                     + "and the limit is \(limits.options.usagePercentMax) %")
-            return (.overload(node: node), imbalance)
+            return Finding(problem: .overload(node: node), imbalance: imbalance)
         }
     }
 
@@ -213,7 +235,8 @@ extension ConsolidationPlanner {
         else { return }
         trial.lift(pod, in: &engine)
         var helps: Bool = move.balances == .usage
-        for goal in spreadGoals.goals(of: pod.podClass, in: &engine) {
+        for goal in spreadGoals.goals(of: pod.podClass, in: &engine)
+        where goal.reason != .nodes || move.balances == .nodes {
             var additions: SpreadGoal.Additions = goal.additions(in: &engine)
             let before: Int = additions.movesNeeded(withPodOn: source)
             if additions.movesNeeded(withPodOn: target) < before { helps = true }

@@ -53,6 +53,10 @@ extension ConsolidationPlanner {
         where !found.nodes.isEmpty && (goal.isRequired || !limits.options.allows(.softRules)) {
             var additions: SpreadGoal.Additions = goal.additions(in: &engine)
             let before: Int = additions.movesNeeded(withPodOn: origin)
+            // The spread over nodes yields to all other goals.
+            if goal.reason == .nodes, found.nodes.allSatisfy({ additions.movesNeeded(withPodOn: $0) > before }) {
+                continue
+            }
             let text = "fits only on nodes that would spread its workload less evenly over \(goal.domainsName)"
             found.exclude(.init(.skew, pod: pod.description.name, text)) {
                 additions.movesNeeded(withPodOn: $0) > before

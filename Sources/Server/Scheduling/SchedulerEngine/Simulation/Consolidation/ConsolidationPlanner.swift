@@ -67,7 +67,7 @@ struct ConsolidationPlanner: ~Copyable {
         trial = TrialMoves(engine, facts: facts, successor: successor)
         stranding = Stranding(engine.table)
         targetChanges = TargetChanges(engine.classes.values)
-        spreadGoals = SpreadGoals(nodes: limits.options.nodes)
+        spreadGoals = SpreadGoals(nodes: limits.options.nodes, separatesReplicas: limits.options.balances)
         self.engine = engine
         self.limits = limits
         self.facts = facts

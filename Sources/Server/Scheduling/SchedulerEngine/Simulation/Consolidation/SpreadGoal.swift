@@ -1,4 +1,4 @@
-/// How evenly some pods should be spread: by a constraint of theirs, or else over zones.
+/// How evenly some pods should be spread: by a constraint of theirs, or else over zones and over nodes.
 struct SpreadGoal {
     /// Pods with the same identity are spread together.
     struct Identity: Hashable {
@@ -14,7 +14,9 @@ struct SpreadGoal {
     /// Those that have a node to which the pods could move, if it had room. In ascending order.
     let domains: [Int]
 
-    var domainsName: String { identity.topologyKey == NodeDescription.zoneLabel ? "zones" : identity.topologyKey }
+    var domainsName: String {
+        reason == .nodes ? "nodes" : identity.topologyKey == NodeDescription.zoneLabel ? "zones" : identity.topologyKey
+    }
 
     /// The number of pods in each of ``domains``.
     func counts(in engine: inout SchedulerEngine) -> [Int] {
@@ -93,12 +95,19 @@ struct SpreadGoals {
     }
 
     private let nodes: LabelSelector
+    private let separatesReplicas: Bool
     /// Holds each class, so that its identifier is not used again.
     private var byClass: [ObjectIdentifier: (podClass: PodClass, goals: [SpreadGoal])] = [:]
     private var domains: [Reach: [Int]] = [:]
 
-    /// - Parameter nodes: Those that pods may move to.
-    init(nodes: LabelSelector) { self.nodes = nodes }
+    /// - Parameters:
+    ///   - nodes: Those that pods may move to.
+    ///   - separatesReplicas: Whether there are goals over nodes that the pods do not ask for. They would keep most
+    ///     nodes from being freed.
+    init(nodes: LabelSelector, separatesReplicas: Bool) {
+        self.nodes = nodes
+        self.separatesReplicas = separatesReplicas
+    }
 
     /// Only long-running pods have goals.
     mutating func goals(of podClass: PodClass, in engine: inout SchedulerEngine) -> [SpreadGoal] {
@@ -120,6 +129,12 @@ struct SpreadGoals {
             let identity = SpreadGoal.Identity(
                 pods: .owner(owner, namespace: namespace), topologyKey: NodeDescription.zoneLabel, skewMax: 1)
             goals.append(goal(identity, .zones, isRequired: false, podClass, &engine))
+        }
+        let keys: [String] = constraints.map(\.topologyKey) + podClass.rules.affinity.map(\.topologyKey)
+        if separatesReplicas, !keys.contains(NodeDescription.hostnameLabel) {
+            let identity = SpreadGoal.Identity(
+                pods: .owner(owner, namespace: namespace), topologyKey: NodeDescription.hostnameLabel, skewMax: 1)
+            goals.append(goal(identity, .nodes, isRequired: false, podClass, &engine))
         }
         byClass[ObjectIdentifier(podClass)] = (podClass, goals)
         return goals
