@@ -20,9 +20,6 @@ extension ConsolidationPlanner {
         /// Why it remains.
         var cause: KeptNode.Cause?
         var hasMoves: Bool = false
-
-        /// Whether replicas share a node only for the sake of another goal.
-        var isAsEvenAsAllowed: Bool { imbalance.reason == .nodes && !hasMoves && cause?.reason == .skew }
     }
 
     mutating func balance() {
@@ -32,7 +29,14 @@ extension ConsolidationPlanner {
         // Those moves have separated some replicas, and may have joined others.
         findings += skews(.nodes)
         repair(&findings)
-        plan.imbalances = findings.filter { !$0.isAsEvenAsAllowed }.map(\.imbalance)
+        let skewed: Set<String> = Set(
+            findings.filter { $0.imbalance.reason != .nodes && $0.cause != nil }.map(\.imbalance.subject))
+        // Replicas may share a node for the sake of another goal, or as part of an imbalance that is listed already.
+        findings.removeAll {
+            $0.imbalance.reason == .nodes && !$0.hasMoves
+                && ($0.cause?.reason == .skew || skewed.contains($0.imbalance.subject))
+        }
+        plan.imbalances = findings.map(\.imbalance)
     }
 
     private mutating func repair(_ findings: inout [Finding]) {
