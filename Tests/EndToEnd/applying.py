@@ -45,6 +45,37 @@ def encoded(text):
     return subprocess.run(words, input=text.encode(), capture_output=True, check=True).stdout
 
 
+def version_of_shop(chance, slip):
+    def some(**fields):
+        return {key: value for key, value in fields.items() if chance.random() < 0.6}
+
+    def entries():
+        return some(**{key: chance.choice("pq") for key in "abc"})
+
+    def one(kind, version, **rest):
+        metadata = {"name": "shop", **some(labels=entries(), annotations=entries())}
+        return {"apiVersion": version, "kind": kind, "metadata": metadata, **rest}
+
+    ports = chance.sample([80, 443, 8080], chance.randint(1, 3))
+    container = {"name": "web", "image": f"web:{chance.randint(1, 2)}"} | some(
+        env=[{"name": name, "value": value} for name, value in entries().items()],
+        ports=[{"containerPort": port} for port in ports],
+        resources={"limits": some(cpu=chance.choice(["500m", "1"]), memory="1Gi")},
+        args=chance.sample(["-a", "-b"], chance.randint(0, 2)),
+    )
+    container |= {"imagePullPolicy": "Never"} if chance.random() < 0.1 else {}
+    containers = [container, *some(log={"name": "log", "image": "log:1"}).values()]
+    pod = {"containers": containers, **some(automountServiceAccountToken=False), **slip}
+    spec = {"selector": {"matchLabels": {"app": "web"}}, **some(replicas=chance.randint(0, 2), paused=False)}
+    spec["template"] = {"metadata": {"labels": {"app": "web"}, **some(creationTimestamp=None)}, "spec": pod}
+    return [
+        one("Deployment", "apps/v1", spec=spec),
+        one("Service", "v1", spec={"ports": [{"name": f"p{port}", "port": port} for port in ports]}),
+        one("ConfigMap", "v1", **some(data=entries())),
+        one("Boat", "example.com/v1", spec=some(sails=chance.randint(1, 3), crew=[{"name": n} for n in entries()])),
+    ]
+
+
 class Namespace:
     def __init__(self, kubeconfig, name):
         self.kubeconfig, self.name = kubeconfig, name

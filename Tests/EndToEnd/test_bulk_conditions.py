@@ -422,7 +422,7 @@ def test_apply_leaves_the_fields_of_others_unless_it_is_forced(site):
     text = json.dumps(
         {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "owned"}, "data": {"by": "apply"}}
     )
-    for flags, status, owner in [([], 1, "other"), (["--force-conflicts"], 0, "apply")]:
+    for flags, status, owner in [(["--server-side"], 1, "other"), (["--force-conflicts"], 0, "apply")]:
         words = [BIN / "martlet-wire", "apply", "--kubeconfig", admin.plane.kubeconfig, *flags, "-f", "-"]
         assert subprocess.run(words, input=text, text=True, check=False).returncode == status
         assert admin.get("configmaps", "default/owned")["data"] == {"by": owner}

@@ -287,7 +287,7 @@ def write(plane, method, path, body):
 
 
 def apply_in_bulk(plane, manifest, *flags):
-    words = [BIN / "martlet-wire", "apply", "--kubeconfig", plane.kubeconfig, *flags, "-f", "-"]
+    words = [BIN / "martlet-wire", "apply", "--server-side", "--kubeconfig", plane.kubeconfig, *flags, "-f", "-"]
     return subprocess.run(words, input=json.dumps(manifest), capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 

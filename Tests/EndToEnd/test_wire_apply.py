@@ -7,42 +7,13 @@ import subprocess
 import pytest
 import yaml
 
-from applying import Namespace, definition, either_server, encoded, joined, own_namespace, settings  # noqa: F401
+from applying import Namespace, definition, either_server, encoded, joined, own_namespace, settings, version_of_shop  # noqa: F401
 from changes import deployment
 from plane import BIN
 from repositories import manifest, needs_renderers, serving, write
 from seeds import seeds
 
-
-def version_of_shop(chance, slip):
-    def some(**fields):
-        return {key: value for key, value in fields.items() if chance.random() < 0.6}
-
-    def entries():
-        return some(**{key: chance.choice("pq") for key in "abc"})
-
-    def one(kind, version, **rest):
-        metadata = {"name": "shop", **some(labels=entries(), annotations=entries())}
-        return {"apiVersion": version, "kind": kind, "metadata": metadata, **rest}
-
-    ports = chance.sample([80, 443, 8080], chance.randint(1, 3))
-    container = {"name": "web", "image": f"web:{chance.randint(1, 2)}"} | some(
-        env=[{"name": name, "value": value} for name, value in entries().items()],
-        ports=[{"containerPort": port} for port in ports],
-        resources={"limits": some(cpu=chance.choice(["500m", "1"]), memory="1Gi")},
-        args=chance.sample(["-a", "-b"], chance.randint(0, 2)),
-    )
-    container |= {"imagePullPolicy": "Never"} if chance.random() < 0.1 else {}
-    containers = [container, *some(log={"name": "log", "image": "log:1"}).values()]
-    pod = {"containers": containers, **some(automountServiceAccountToken=False), **slip}
-    spec = {"selector": {"matchLabels": {"app": "web"}}, **some(replicas=chance.randint(0, 2), paused=False)}
-    spec["template"] = {"metadata": {"labels": {"app": "web"}, **some(creationTimestamp=None)}, "spec": pod}
-    return [
-        one("Deployment", "apps/v1", spec=spec),
-        one("Service", "v1", spec={"ports": [{"name": f"p{port}", "port": port} for port in ports]}),
-        one("ConfigMap", "v1", **some(data=entries())),
-        one("Boat", "example.com/v1", spec=some(sails=chance.randint(1, 3), crew=[{"name": n} for n in entries()])),
-    ]
+MODES = [(), ("--server-side",)]
 
 
 @pytest.mark.parametrize("seed", seeds(range(12)))
@@ -76,7 +47,7 @@ def test_a_rejected_removal_of_fields_is_a_warning_as_in_kubectl(place):
     frozen = "\nimmutable: true"
     place.kubectl("apply", "-f", "-", stdin=joined(*(settings(name, a="1", b="1") + frozen for name in "pq")))
     assert place.kubectl.run("apply", "--server-side", "-f", "-", stdin=settings("p", a="1") + frozen).returncode == 0
-    said = place.apply(settings("q", a="1") + frozen)
+    said = place.apply(settings("q", a="1") + frozen, "--server-side")
     assert "warning: applied, but the fields that its file no longer has are not removed" in said
     assert place.data() == dict.fromkeys("pq", {"a": "1", "b": "1"})
 
@@ -84,10 +55,10 @@ def test_a_rejected_removal_of_fields_is_a_warning_as_in_kubectl(place):
 def test_it_takes_over_only_what_client_side_apply_has_written(place):
     place.kubectl("apply", "-f", "-", stdin=settings(a="1", b="1", c="1"))
     place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"d": "1"}}')
-    assert 'conflict with "kubectl-patch"' in place.apply(settings(a="2", d="2"), status=1)
-    foreseen = json.loads(place.output(settings(a="2", b="1"), "--dry-run", "-o", "json"))["data"]
+    assert 'conflict with "kubectl-patch"' in place.apply(settings(a="2", d="2"), "--server-side", status=1)
+    foreseen = json.loads(place.output(settings(a="2", b="1"), "--server-side", "--dry-run", "-o", "json"))["data"]
     assert place.data() == {"settings": {"a": "1", "b": "1", "c": "1", "d": "1"}}
-    place.apply(settings(a="2", b="1"))
+    place.apply(settings(a="2", b="1"), "--server-side")
     assert place.data() == {"settings": foreseen} == {"settings": {"a": "2", "b": "1", "d": "1"}}
     place.kubectl("apply", "--server-side", "-f", "-", stdin=settings(a="3"))
     assert place.data() == {"settings": {"a": "3", "d": "1"}}
@@ -114,10 +85,13 @@ def test_an_object_in_two_files_gets_a_warning(place, tmp_path):
 
 def test_a_slip_is_rejected_with_its_line_also_after_a_conversion(place):
     slip = deployment("{name: web, image: web, imagePulPolicy: Never}")
-    message = place.apply(slip, status=1)
+    assert "line 9: Deployment: " in place.apply(slip, status=1)
+    message = place.apply(slip, "--server-side", status=1)
     assert "standard input, line 9: Deployment: " in message and 'did you mean "imagePullPolicy"?' in message
     for flags in ((), ("--validate=false",)):
-        assert ".imagePulPolicy: field not declared in schema" in place.apply(encoded(slip), *flags, status=1)
+        assert ".imagePulPolicy: field not declared in schema" in place.apply(
+            encoded(slip), "--server-side", *flags, status=1
+        )
     assert "line 5: Boat: " in place.apply(manifest("Boat", "b", "spec: {sail: 1}", "example.com/v1"), status=1)
     assert place.state() == []
     for command, status in (("decode", 0), ("validate", 1)):
@@ -130,12 +104,12 @@ def test_a_slip_is_rejected_with_its_line_also_after_a_conversion(place):
 def test_a_conflict_names_its_manager_its_line_and_the_remedy(place):
     place.apply(deployment())
     place.kubectl("set", "image", "deployment/web", "web=web:2")
-    assert place.apply(deployment(), status=1).splitlines()[0] == (
+    assert place.apply(deployment(), "--server-side", status=1).splitlines()[0] == (
         'standard input, line 9: Deployment: "web" has a conflict with "kubectl-set" using apps/v1: '
         '.spec.template.spec.containers[name="web"].image (remove the fields from the file, or use --force-conflicts)'
     )
     place.apply(deployment(), "--server-side=true", "--force-conflicts=false", status=1)
-    assert "is not supported" in place.apply(deployment(), "--server-side=false", status=1)
+    assert "needs --server-side" in place.apply(deployment(), "--server-side=false", "--force-conflicts", status=1)
     place.apply(deployment(), "--server-side", "--force-conflicts=true", f"-n{place.name}")
 
 
@@ -165,12 +139,14 @@ def test_only_namespaced_objects_can_contradict_the_namespace(place):
     place.apply(manifest("ConfigMap", "numbered", "  namespace: 2027"), status=1)
 
 
-def test_a_saved_object_is_applied_as_it_is(place):
+@pytest.mark.parametrize("flags", MODES)
+def test_a_saved_object_is_applied_as_it_is(kubeconfig, flags):
+    place = Namespace(kubeconfig, f"saved-{len(flags)}")
     place.kubectl("apply", "-f", "-", stdin=settings(a="1", b="1"))
     saved = place.kubectl.json("get", "configmap", "settings") | {"data": {"a": "1"}}
-    place.apply(json.dumps(saved))
+    place.apply(json.dumps(saved), *flags)
     assert place.data() == {"settings": {"a": "1"}}
-    assert "the object has been modified" in place.apply(json.dumps(saved), status=1)
+    assert "the object has been modified" in place.apply(json.dumps(saved), *flags, status=1)
 
 
 @needs_renderers
@@ -206,22 +182,23 @@ def test_files_are_found_as_kubectl_finds_them(place, tmp_path):
     assert added("-k", "f")[0] == "f"
 
 
-def test_an_atomic_apply_takes_over_all_objects_or_none(plane):
-    place = Namespace(plane.kubeconfig, "atomic")
+@pytest.mark.parametrize("flags", MODES)
+def test_an_atomic_apply_takes_over_all_objects_or_none(plane, flags):
+    place = Namespace(plane.kubeconfig, f"atomic-{len(flags)}")
     place.kubectl("apply", "-f", "-", stdin=settings("one", a="1", b="1"))
     place.kubectl("apply", "-f", "-", stdin=settings("two", a="1", b="1"))
     before = place.state("configmaps")
     edit = joined(settings("one", a="2"), settings("two", a="2"), settings("three", a="2"))
-    message = place.apply(joined(edit, settings("Four")), "--atomic", status=1)
+    message = place.apply(joined(edit, settings("Four")), "--atomic", *flags, status=1)
     assert len(message.splitlines()) == 2 and "0 of 4 objects applied" in message
     lines = "configmap/one configured\nconfigmap/two configured\nconfigmap/three created\n"
-    assert place.output(edit, "--atomic", "--dry-run") == lines.replace("\n", " (server dry run)\n")
+    assert place.output(edit, "--atomic", *flags, "--dry-run") == lines.replace("\n", " (server dry run)\n")
     assert [one for one in place.state("configmaps") if one in before] == before
-    assert place.output(edit, "--atomic") == lines
+    assert place.output(edit, "--atomic", *flags) == lines
     assert place.data() == {name: {"a": "2"} for name in ("one", "two", "three")}
 
 
-@pytest.mark.parametrize("flags", [(), ("--atomic",)])
+@pytest.mark.parametrize("flags", [(), ("--server-side",), ("--server-side", "--atomic")])
 def test_a_takeover_succeeds_while_controllers_write_the_objects(plane, flags):
     place = Namespace(plane.kubeconfig, f"busy-{len(flags)}")
 

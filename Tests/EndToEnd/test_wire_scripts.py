@@ -23,6 +23,7 @@ from seeds import seeds
 from waiting import eventually
 
 FAILURE = {"apply": 1, "delete": 1, "diff": 2}
+SERVER_SIDE = ("--server-side",)
 PRUNE = ("--prune", "--applyset", "shop")
 
 
@@ -171,12 +172,15 @@ def test_names_objects_and_selectors(place, twin):
 
 
 def test_a_user_who_may_only_patch_can_apply_but_not_compare(place):
-    place.apply(settings(a="1"))
+    place.apply(settings(a="1"), "--server-side")
     place.kubectl("create", "role", "patcher", "--verb=patch", "--resource=configmaps")
     place.kubectl("create", "rolebinding", "patcher", "--role=patcher", "--user=pat")
     eventually(lambda: place.kubectl.run("auth", "can-i", "patch", "configmaps", "--as=pat").returncode == 0)
-    assert place.output(settings(a="2"), "--as", "pat") == "configmap/settings serverside-applied\n"
-    assert "cannot read ConfigMap" in place.apply(settings(a="3"), "--as=pat", command="diff", status=2)
+    assert "forbidden" in place.apply(settings(a="2"), "--as=pat", status=1)
+    assert place.output(settings(a="2"), "--server-side", "--as", "pat") == "configmap/settings serverside-applied\n"
+    assert "cannot read ConfigMap" in place.apply(
+        settings(a="3"), "--server-side", "--as=pat", command="diff", status=2
+    )
     assert "forbidden" in place.apply(settings(), "--as=pat", "--ignore-not-found", command="delete", status=1)
 
 
@@ -220,7 +224,8 @@ def test_a_node_port_moves_to_a_later_service(place):
     place.apply(joined(*(joined(service(f"old-{port}", port + 1), service(f"new-{port}", port)) for port in ports)))
 
 
-def test_a_lost_response_leaves_no_object_unsent():
+@pytest.mark.parametrize("mode", ["--server-side=true", "--server-side=false"])
+def test_a_lost_response_leaves_no_object_unsent(mode):
     patched = []
 
     class Server(Handler):
@@ -234,9 +239,11 @@ def test_a_lost_response_leaves_no_object_unsent():
             if patched[-1] != "c3" or patched.count("c3") > 1:
                 self.respond(200, body)
 
+        do_POST = do_PATCH
+
     names = [f"c{n}" for n in range(40)]
     with running(Server) as port:
-        words = ["-s", f"http://127.0.0.1:{port}", "--kubeconfig=/dev/null", "apply", "-f-"]
+        words = ["-s", f"http://127.0.0.1:{port}", "--kubeconfig=/dev/null", "apply", mode, "-f-"]
         done = wire(*words, source=joined(*map(settings, names)))
     assert (done.returncode, done.stdout) == (0, "".join(f"configmap/{name} created\n" for name in names)), done.stderr
     assert sorted(patched) == sorted([*names, "c3"])
@@ -282,6 +289,7 @@ def test_nothing_is_pruned_after_a_failure(place, tmp_path):
         (*PRUNE, "-l", "a=b"),
         (*PRUNE, "--atomic"),
         ("--prune", "-la=b"),
+        ("--prune", "--all", "-la!=b"),
     ):
         place.apply(settings("a"), *flags, status=1)
     place.kubectl("create", "secret", "generic", "other")
@@ -333,14 +341,16 @@ def test_diff_shows_what_the_next_apply_does(place):
     )
     new = joined(deployment("{name: web, image: 'web:2'}"), secret("second"), boat(spec="{sails: 1}"), settings(a="1"))
     # Fields that client-side apply owns go only in a second write, which a dry run lacks.
-    for tool in ((), ("--server-side",)):
+    for tool, own in (((), ()), ((), SERVER_SIDE), (SERVER_SIDE, SERVER_SIDE)):
         place.kubectl("delete", "--ignore-not-found", "-f", "-", stdin=new)
         place.kubectl("apply", *tool, "-f", "-", stdin=old)
         before = place.state()
-        done = place.run("-f", "-", source=old, command="diff")
+        done = place.run(*own, "-f", "-", source=old, command="diff")
         assert (done.returncode, done.stdout, done.stderr) == (0, b"", b"")
         said = (
-            place.output(new, command="diff", status=1).replace(f"{place.name}/", "").replace(" (standard input)", "")
+            place.output(new, *own, command="diff", status=1)
+            .replace(f"{place.name}/", "")
+            .replace(" (standard input)", "")
         )
         assert said.splitlines()[1:] == [
             "~ Deployment web",
@@ -355,24 +365,24 @@ def test_diff_shows_what_the_next_apply_does(place):
             "+ ConfigMap settings",
             '+   data.a: "1"',
         ]
-        assert place.output(encoded(new), command="diff", status=1).count("\n") == said.count("\n")
+        assert place.output(encoded(new), *own, command="diff", status=1).count("\n") == said.count("\n")
         assert place.kubectl.run("diff", *tool, "-f", "-", stdin=new).returncode == 1 and place.state() == before
-        place.apply(new)
-        assert place.output(new, command="diff") == place.kubectl("diff", "--server-side", "-f", "-", stdin=new) == ""
-    assert "271828" not in place.apply(secret(271828), command="diff", status=2)
+        place.apply(new, *own)
+        assert place.output(new, *own, command="diff") == place.kubectl("diff", *own, "-f", "-", stdin=new) == ""
+        assert "271828" not in place.apply(secret(271828), *own, command="diff", status=2)
     assert "~ Boat" in place.output(joined(boat(spec="{sails: 3}"), settings("Invalid")), command="diff", status=2)
 
 
 def test_diff_shows_the_removal_of_what_a_later_client_side_apply_has_added(place):
-    place.apply(settings(a="1"))
+    place.apply(settings(a="1"), "--server-side")
     place.kubectl("apply", "-f", "-", stdin=settings(a="1", b="1"))
     owners = place.kubectl.json("get", "configmap", "settings", "--show-managed-fields")["metadata"]["managedFields"]
     earlier = [one | {"time": "2020-01-01T00:00:00Z"} if one["operation"] == "Apply" else one for one in owners]
     place.kubectl(
         "patch", "configmap", "settings", "--type=merge", "-p", json.dumps({"metadata": {"managedFields": earlier}})
     )
-    assert '-   data.b: "1"' in place.output(settings(a="1"), command="diff", status=1)
-    assert place.output(settings(a="1")) == "configmap/settings configured\n" and place.data() == {
+    assert '-   data.b: "1"' in place.output(settings(a="1"), "--server-side", command="diff", status=1)
+    assert place.output(settings(a="1"), "--server-side") == "configmap/settings configured\n" and place.data() == {
         "settings": {"a": "1"}
     }
 
@@ -548,6 +558,9 @@ def test_a_version_that_the_new_definition_lacks_is_rejected(place):
 
 #: Flags with a value other than their default, and what else they need. Those that are not here must be rejected.
 WORKING = {
+    ("apply", "--all"): ["--all"],
+    "--prune-allowlist": ["--prune-allowlist", "core/v1/Secret"],
+    "--record": ["--record"],
     "--applyset": ["--applyset=shop", "--prune"],
     "--cascade": ["--cascade=orphan"],
     "--concurrency": ["--concurrency", "4"],
@@ -569,7 +582,7 @@ WORKING = {
     "--validate": ["--validate=false"],
     "--wait": ["--wait=1"],
     ("apply", "--show-managed-fields"): ["--show-managed-fields"],
-    ("delete", "--force"): ["--force"],
+    "--force": ["--force"],
 }
 
 

@@ -32,7 +32,7 @@ def run_round(server: str, tool: str, asked: argparse.Namespace, times: Times) -
         kubectl = [asked.kubectl, "--kubeconfig", kubeconfig, "--cache-dir", work / "cache"]
         subprocess.run([*kubectl, "api-resources"], check=True, capture_output=True)
         wire = [Path(asked.martlet).with_name("martlet-wire"), "apply", "--kubeconfig", kubeconfig]
-        command = [*kubectl, "apply", "--server-side"] if tool == "kubectl" else wire
+        command = [*kubectl, "apply", "--server-side"] if tool == "kubectl" else [*wire, "--server-side"]
         for step in STEPS:
             # The servers prepare their OpenAPI documents for a while after a write.
             time.sleep(asked.pause)

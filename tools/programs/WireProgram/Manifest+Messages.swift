@@ -39,6 +39,10 @@ extension Manifest {
 
     /// Returns the first unknown field for which a server has rejected an apply. Only the message names it.
     func undeclaredField(_ outcome: WriteOutcome) -> UnknownField? {
+        if let start = outcome.message.firstRange(of: "strict decoding error: ") {
+            let first: String = outcome.message[start.upperBound...].split(separator: ", ").first.map(String.init) ?? ""
+            return UnknownField(warning: first, in: self, type: Schema.kind(identity.apiVersion, identity.kind))
+        }
         guard let end = outcome.message.firstRange(of: ": field not declared in schema"),
             let path = outcome.message[..<end.lowerBound].split(separator: " .").dropFirst().last
         else { return nil }

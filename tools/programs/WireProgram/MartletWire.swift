@@ -72,12 +72,12 @@ public struct MartletWire: AsyncParsableCommand {
         ProcessEnd.now(status: (isDiff ? ClusterDiff.failure : .failure).rawValue)
     }
 
-    /// Runs `apply -R --force-conflicts`, which also renders the kustomizations among the paths. It prints only problems
+    /// Runs `apply -R --server-side --force-conflicts`, which also renders the kustomizations among the paths. It prints only problems
     /// and a summary, on standard error.
     ///
     /// - Throws: `ExitCode` after it has printed an error.
     public static func apply(_ paths: [String], kubeconfig: String) async throws {
-        let flags: [String] = ["--force-conflicts", "--recursive", "--kubeconfig=\(kubeconfig)"]
+        let flags: [String] = ["--server-side=true", "--force-conflicts", "--recursive", "--kubeconfig=\(kubeconfig)"]
         var command: Apply = try Apply.parse(flags + paths.map { "--filename=\($0)" })
         command.flags.objects.input.rendersKustomizations = true
         try await command.reporting { try await command.apply(isQuiet: true) }

@@ -1,26 +1,33 @@
 import CommandSupport
 import Manifests
+import Wire
 
 /// An apply that has been sent, with what it has done to each object.
 struct Application {
     private(set) var submission: Submission
     /// The objects that have not failed, in the order of the files.
     private(set) var objects: [AppliedObject] = []
-    /// Nil unless it prunes.
+    /// Nil without `--applyset`.
     private(set) var applySet: ApplySet?
+    private let given: PlacedObjects
+    private let flags: ApplyFlags
 
     /// - Parameters:
     ///   - compares: Whether the objects are read first, to tell what changes.
+    ///   - replacement: How objects are deleted for `--force`.
     ///   - revise: Is applied to each outcome, with its manifest.
     init(
-        of given: PlacedObjects, applySet reference: String, _ settings: WriteSettings, compares: Bool,
+        of given: PlacedObjects, _ flags: ApplyFlags, _ settings: WriteSettings, compares: Bool,
+        replacement: DeletionFlags? = nil,
         revise: (WriteOutcome, Manifest) -> WriteOutcome = { outcome, _ in outcome }
     ) async throws {
+        self.given = given
+        self.flags = flags
         var placed: PlacedObjects = given
         var settings: WriteSettings = settings
         var applySet: ApplySet?
-        if !reference.isEmpty {
-            let set = try await ApplySet(reference, of: placed)
+        if !flags.applyset.isEmpty {
+            let set = try await ApplySet(flags.applyset, of: placed)
             placed.manifests = try placed.manifests.map(set.labeled)
             if !settings.isDryRun { try await set.record(keepingFormer: true) }
             applySet = set
@@ -43,9 +50,18 @@ struct Application {
         if settings.isDryRun || current.count < read.count || outcomes.contains(where: \.isSuccess) {
             settings.returnsObjects = true
         }
-        let writer = ApplyWriter(cluster: placed.cluster, settings: settings)
+        let serverSide = ApplyWriter(cluster: placed.cluster, settings: settings)
+        var clientSide = ClientSideWriter(
+            cluster: placed.cluster, settings: settings, replacement: replacement, unusedReads: current)
+        // A client-side dry run that prints objects prints those of the files.
+        let isClientSide: Bool = !flags.isServerSide && (compares || settings.dryRun != .client)
         await submission.send { writes, receive in
-            try await writer.write(writes) { outcomes in receive(outcomes.map { revise($0, manifests[$0.id]) }) }
+            func finish(_ outcomes: [WriteOutcome]) { receive(outcomes.map { revise($0, manifests[$0.id]) }) }
+            if isClientSide {
+                try await clientSide.write(writes, receive: finish)
+            } else {
+                try await serverSide.write(writes, receive: finish)
+            }
         }
         self.submission = submission
         self.applySet = applySet
@@ -53,14 +69,18 @@ struct Application {
             let key: [String] = manifests[index].identity.key
             objects.append(
                 AppliedObject(
-                    manifest: manifests[index], before: current[key], after: outcome, manager: settings.fieldManager))
+                    manifest: manifests[index], before: current[key], after: outcome,
+                    manager: isClientSide ? nil : settings.fieldManager))
             if !settings.isDryRun { current[key] = outcome }
         }
     }
 
     /// Returns the objects to prune. There are none if an object has failed.
     func obsolete() async throws -> [Manifest] {
-        guard let applySet, submission.hasSucceeded else { return [] }
-        return try await applySet.obsolete(after: objects)
+        guard flags.prune, submission.hasSucceeded, !objects.isEmpty else { return [] }
+        if let applySet { return try await applySet.obsolete(after: objects) }
+        let candidates: [ValueMap] = try await Pruning.candidates(
+            of: flags.prunedKinds, matching: flags.objects.selector, near: given)
+        return try Pruning.obsolete(among: candidates, after: objects, mark: "annotation \(FieldTakeover.annotation)")
     }
 }

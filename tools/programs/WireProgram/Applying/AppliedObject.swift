@@ -15,7 +15,8 @@ struct AppliedObject {
     let before: WriteOutcome?
     /// Nil if a dry run could not check it, because its namespace or its kind is new.
     let after: WriteOutcome?
-    let manager: String
+    /// Of a server-side apply; nil for a client-side one.
+    let manager: String?
 
     var change: Change {
         guard let after, after.code != 201, before?.isMissing != true else { return .created }
@@ -31,6 +32,7 @@ struct AppliedObject {
         if var object = json.jsonObject {
             object.remove(["managedFields", "resourceVersion", "generation"], from: "metadata")
             object.remove([FieldTakeover.annotation], from: "metadata", "annotations")
+            if object.map("metadata", "annotations").isEmpty { object.remove(["annotations"], from: "metadata") }
             if [before, after].allSatisfy({ entry(in: $0)?[at: "fieldsV1", "f:status"] == nil }) {
                 object["status"] = nil
             }
@@ -49,6 +51,7 @@ struct AppliedObject {
     }
 
     private func entry(in outcome: WriteOutcome?) -> ValueMap? {
-        outcome?.metadata.maps("managedFields").first { $0.isApply(of: manager) }
+        guard let manager else { return nil }
+        return outcome?.metadata.maps("managedFields").first { $0.isApply(of: manager) }
     }
 }

@@ -1,14 +1,21 @@
 import ArgumentParser
+import Manifests
 
 /// The flags that `apply` and `diff` share.
 struct ApplyFlags: ParsableArguments {
     @OptionGroup var objects: ObjectFlags
-    @Option(help: ArgumentHelp("Name of the manager that owns the applied fields.", valueName: "name"))
-    var fieldManager: String = FieldTakeover.kubectl
-    @Flag(help: "Also change the fields of other managers, such as autoscaled replicas.")
+    @Option(
+        help: ArgumentHelp("Name of the manager that owns the applied fields. (default: kubectl's)", valueName: "name"))
+    var fieldManager: String?
+    @Flag(help: "Apply on the server, and also change the fields of other managers.")
     var forceConflicts: Bool = false
-    @Flag(help: "Delete the objects of the ApplySet that the files no longer have.")
+    @Flag(help: "Delete the objects that the files no longer have, among those of --applyset, -l or --all.")
     var prune: Bool = false
+    @Option(
+        help: ArgumentHelp(
+            "A kind to prune without --applyset, such as core/v1/ConfigMap. May be repeated. (default: kubectl's list)",
+            valueName: "kind"))
+    var pruneAllowlist: [String] = []
     @Option(
         help: ArgumentHelp(
             "The object that records what was applied: a Secret's name, or RESOURCE/NAME. Needs --prune and -n.",
@@ -16,25 +23,31 @@ struct ApplyFlags: ParsableArguments {
     var applyset: String = ""
     @Option(
         defaultAsFlag: true, parsing: .next,
-        help: ArgumentHelp("Accepted for kubectl's command lines. Every apply is server-side.", valueName: "bool"))
+        help: ArgumentHelp(
+            "Apply on the server, which rejects a change to a field of another manager.", valueName: "bool"))
     var serverSide: Bool? = nil
 
+    var isServerSide: Bool { serverSide ?? forceConflicts }
+    var prunedKinds: [ObjectIdentity] { pruneAllowlist.compactMap(Pruning.kind) }
+
     func validate() throws {
-        if serverSide == false {
-            throw ValidationError("--server-side=false is not supported, because every apply is server-side: remove it")
+        if serverSide == false, forceConflicts { throw ValidationError("--force-conflicts needs --server-side") }
+        if let text = pruneAllowlist.first(where: { Pruning.kind($0) == nil }) {
+            throw ValidationError("--prune-allowlist takes GROUP/VERSION/KIND, such as core/v1/Secret, not \(text)")
         }
-        if prune, applyset.isEmpty {
-            throw ValidationError("--prune without --applyset is not supported, because \(KubectlFlags.pruningProblem)")
+        if !applyset.isEmpty, !pruneAllowlist.isEmpty {
+            throw ValidationError("--applyset records its own kinds: remove --prune-allowlist")
         }
         if !prune, !applyset.isEmpty { throw ValidationError("--applyset needs --prune") }
-        if prune, !objects.selector.isEmpty {
+        if !applyset.isEmpty, !objects.selector.isEmpty {
             throw ValidationError("--selector would prune all other objects of --applyset: remove one of the flags")
         }
     }
 
     func settings(for objects: PlacedObjects, dryRun: DryRun) -> WriteSettings {
-        WriteSettings(
+        let usual: String = isServerSide ? FieldTakeover.kubectl : ClientSideWriter.manager
+        return WriteSettings(
             namespace: objects.namespace, action: .apply(force: forceConflicts), dryRun: dryRun,
-            fieldManager: fieldManager.isEmpty ? FieldTakeover.kubectl : fieldManager)
+            fieldManager: fieldManager.flatMap { $0.isEmpty ? nil : $0 } ?? usual)
     }
 }

@@ -146,35 +146,7 @@ struct ApplySet {
     ///
     /// - Throws: Also if deleting them would delete applied objects.
     func obsolete(after applied: [AppliedObject]) async throws -> [Manifest] {
-        let identities: [ObjectIdentity] = applied.map(\.manifest.identity) + [parent]
-        let keys: Set<[String]> = Set(identities.map(\.key))
-        // An object can be served in two groups.
-        let uids: Set<String> = Set(applied.compactMap { $0.after?.metadata.text("uid") })
-        var obsolete: [Manifest] = []
-        for object in try await members() {
-            let identity = ObjectIdentity(object)
-            guard !keys.contains(identity.key), !uids.contains(object.text("metadata", "uid")) else { continue }
-            // Controllers copy the labels of an object to those that they create for it.
-            guard !object.maps("metadata", "ownerReferences").contains(where: { $0["controller"] == .bool(true) })
-            else {
-                LogOutput.writeLine("warning: \(identity.title) is not pruned, because a controller owns it")
-                continue
-            }
-            let manifest = Manifest(identity, json: Value.map(object).json, source: "pruned")
-            let kind: String = manifest.definition?.kind ?? ""
-            let isNamespace: Bool = identity.qualifiedKind == "Namespace"
-            if isNamespace || !kind.isEmpty,
-                let lost = identities.first(where: {
-                    isNamespace ? $0.namespace == identity.name : $0.qualifiedKind == kind
-                })
-            {
-                throw CommandError(
-                    "nothing is pruned, because pruning \(identity.title) would delete \(lost.title): "
-                        + "put it back into the files, or remove its label \(Self.memberLabel)")
-            }
-            obsolete.append(manifest)
-        }
-        return obsolete
+        try Pruning.obsolete(among: await members(), after: applied, parent: parent, mark: "label \(Self.memberLabel)")
     }
 
     private func members() async throws -> [ValueMap] {

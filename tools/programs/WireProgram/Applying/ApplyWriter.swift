@@ -4,7 +4,7 @@ import Manifests
 import OfflineValidation
 import Wire
 
-/// Applies objects as kubectl does: an object with fields to take over is applied, handed over, and applied again.
+/// Applies objects as kubectl does with `--server-side`: an object with fields to take over is applied, handed over, and applied again.
 struct ApplyWriter {
     let cluster: Cluster
     let settings: WriteSettings

@@ -38,27 +38,22 @@ enum KubectlFlags {
         let noTemplates: String = "there are no output templates: use -o json"
         return switch (name, command) {
         case ("filename", _), ("kustomize", _), ("selector", _), ("output", _), ("field-manager", _), ("applyset", _),
-            ("timeout", _), ("grace-period", _):
+            ("timeout", _), ("prune-allowlist", _), ("grace-period", _):
             .value
         case ("recursive", _), ("force-conflicts", _), ("prune", _), ("atomic", _), ("show-managed-fields", "apply"),
-            ("wait", "apply"), ("now", "delete"), ("force", "delete"):
+            ("wait", "apply"), ("all", "apply"), ("record", "apply"), ("now", "delete"), ("force", "delete"),
+            ("force", "apply"):
             .toggle
         case ("server-side", _), ("wait", "delete"), ("ignore-not-found", "delete"): .boolean
-        // Neither changes a result: kubectl's server-side apply ignores the first one too.
+        // Neither changes a result.
         case ("openapi-patch", "apply"): .ignored(isBoolean: true)
         case ("concurrency", "diff"): .ignored(isBoolean: false)
         case ("all", "delete"), ("all-namespaces", "delete"): .rejected(default: "false", reason: onlyFiles)
         case ("field-selector", "delete"), ("raw", "delete"): .rejected(default: "", reason: onlyFiles)
         case ("interactive", "delete"):
             .rejected(default: "false", reason: "the command asks no questions: check with --dry-run=server first")
-        case ("all", "apply"): .rejected(default: "false", reason: pruningProblem)
-        case ("prune-allowlist", _): .rejected(default: "", reason: pruningProblem)
-        case ("force", "apply"):
-            .rejected(default: "false", reason: "a server-side apply never recreates an object: use delete, then apply")
         case ("overwrite", "apply"):
-            .rejected(default: "true", reason: "only --force-conflicts overwrites the fields of others: remove it")
-        case ("record", "apply"):
-            .rejected(default: "false", reason: "kubectl has deprecated it: annotate with kubernetes.io/change-cause")
+            .rejected(default: "true", reason: "only a server-side apply detects conflicts: use --server-side")
         case ("subresource", "apply"):
             .rejected(default: "", reason: "only objects themselves are applied: use kubectl apply --server-side")
         case ("template", "apply"): .rejected(default: "", reason: noTemplates)
@@ -70,8 +65,6 @@ enum KubectlFlags {
         default: nil
         }
     }
-
-    static let pruningProblem: String = "only an ApplySet records what was applied: use --prune --applyset NAME"
 
     /// Returns a command line that begins with the command. Those of other commands are unchanged.
     ///

@@ -38,7 +38,7 @@ enum BulkMessages {
                     }
                 case .patch(let patch):
                     operation.addMessage(12) { message in
-                        message.add(1, UInt64(patch.kind == .json ? 2 : 1))
+                        message.add(1, UInt64(patch.kind == .strategic ? 3 : patch.kind == .json ? 2 : 1))
                         message.add(2, patch.body)
                     }
                 case .delete(let deletion):

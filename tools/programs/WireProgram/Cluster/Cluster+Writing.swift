@@ -233,13 +233,15 @@ extension Cluster {
         } catch {
             guard error.code != 0 else {
                 let message: String = "\(kubeconfig.authority): \(error.message)"
-                guard write.action != .create, write.action != .read else { throw CommandError(.unavailable, message) }
+                guard settings.action != .create, write.action != .read else {
+                    throw CommandError(.unavailable, message)
+                }
                 return WriteOutcome(id: id, message: message)
             }
             outcome.reason = error.reason.rawValue
             outcome.message = error.message
             outcome.add(error.details)
-            outcome.inferEffect(isRepeatable: write.action != .create)
+            outcome.inferEffect(isRepeatable: settings.action != .create)
         }
         guard outcome.isSuccess, settings.returnsMetadata else { return outcome }
         do { try outcome.add(object: body) } catch { throw unreadable(path) }

@@ -2,15 +2,16 @@ import ArgumentParser
 import CommandSupport
 import Manifests
 import OfflineValidation
+import Wire
 
 struct Apply: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-        abstract: "Create or change objects in a cluster, as kubectl apply --server-side does.",
+        abstract: "Create or change objects in a cluster, as kubectl apply does.",
         discussion: """
             Reads YAML, JSON and the output of `encode`, and prints for each object whether it was created, \
-            configured or unchanged. A field that you have removed from a file is removed from its object, also if \
-            kubectl apply has written it. Namespaces, CustomResourceDefinitions and other prerequisites are sent \
-            first. Each error names its file and line.
+            configured or unchanged. A field that you have removed from a file is removed from its object. The \
+            values in the files replace those of other clients, unless you pass --server-side. Namespaces, \
+            CustomResourceDefinitions and other prerequisites are sent first. Each error names its file and line.
 
                 martlet-wire apply -f manifests/
                 martlet-wire apply -k overlays/prod --dry-run=server
@@ -25,13 +26,13 @@ struct Apply: AsyncParsableCommand {
     @Option(
         name: .customLong("validate"), defaultAsFlag: FieldValidation.strict, parsing: .next,
         help: ArgumentHelp(
-            "strict, warn or ignore. Servers reject an unknown field in each mode, as they do for kubectl.",
+            "strict, warn or ignore. With --server-side, an unknown field is rejected in each mode.",
             valueName: "mode"))
     var fieldValidation: FieldValidation? = nil
     @Option(
         defaultAsFlag: DryRun.server, parsing: .next,
         help: ArgumentHelp(
-            "With server, the server checks the objects and stores nothing. With client, they are neither sent nor compared.",
+            "With server, the server checks the objects and stores nothing. With client, they are not sent.",
             valueName: "mode"))
     var dryRun: DryRun? = nil
     @Flag(help: "Apply all objects, or none if one is rejected. Needs Martlet's bulk service.")
@@ -42,9 +43,21 @@ struct Apply: AsyncParsableCommand {
     var showManagedFields: Bool = false
     @Flag(help: "Wait until the pruned objects are gone. As in kubectl, it does not wait for rollouts.")
     var wait: Bool = false
+    @Flag(help: "With --prune, prune whatever a client-side apply has written, regardless of its labels.")
+    var all: Bool = false
+    @Flag(help: "Name the command and its files in the annotation kubernetes.io/change-cause.")
+    var record: Bool = false
+    @Flag(help: "Delete and create an object again if it cannot be changed, such as a Job with a new image.")
+    var force: Bool = false
     @OptionGroup var pruning: DeletionFlags
 
     func validate() throws {
+        let isLimited: Bool = !flags.applyset.isEmpty || !flags.objects.selector.isEmpty
+        if all, isLimited { throw ValidationError("--all conflicts with --selector and --applyset") }
+        if flags.prune, !all, !isLimited { throw ValidationError("--prune needs --applyset, --selector or --all") }
+        if force, atomic || flags.isServerSide {
+            throw ValidationError("--force does not work with --server-side, --force-conflicts or --atomic")
+        }
         if atomic, flags.prune {
             throw ValidationError("--prune is not a part of an --atomic batch: remove one of them")
         }
@@ -70,7 +83,9 @@ struct Apply: AsyncParsableCommand {
         settings.fieldValidation = fieldValidation ?? .strict
         settings.returnsObjects = format.textFormat != nil
         let compares: Bool = format == .lines && !isQuiet
-        let application = try await Application(of: objects, applySet: flags.applyset, settings, compares: compares)
+        let application = try await Application(
+            of: record ? recorded(objects) : objects, flags, settings, compares: compares,
+            replacement: force ? pruning : nil)
         if !isQuiet {
             try format.write(
                 lines: application.objects.map { object in
@@ -80,7 +95,7 @@ struct Apply: AsyncParsableCommand {
         }
         try application.submission.report(withSummary: isQuiet)
         var documents: [[[UInt8]]] = [application.objects.map { $0.after?.object ?? $0.manifest.bytes }]
-        guard let applySet = application.applySet else {
+        guard flags.prune else {
             return try format.write(documents: documents, showsManagedFields: showManagedFields)
         }
         let pruned: Submission = try await prune(application.obsolete(), from: objects, settings.dryRun)
@@ -90,8 +105,23 @@ struct Apply: AsyncParsableCommand {
         try format.write(documents: documents, showsManagedFields: showManagedFields)
         try pruned.report()
         guard !settings.isDryRun else { return }
-        try await applySet.record(keepingFormer: false)
+        try await application.applySet?.record(keepingFormer: false)
         if wait { try await pruning.wait(for: pruned, in: objects.cluster) }
+    }
+
+    /// Leaves out the other flags, which may have credentials.
+    private func recorded(_ objects: PlacedObjects) throws -> PlacedObjects {
+        let input: ApplyInput = flags.objects.input
+        let sources: [String] =
+            input.kustomize.isEmpty ? input.paths.map { "--filename=\($0)" } : ["--kustomize=\(input.kustomize)"]
+        let cause: Value = .string("martlet-wire apply \(sources.joined(separator: " ")) --record=true")
+        var result: PlacedObjects = objects
+        for (index, manifest) in objects.manifests.enumerated() {
+            var object: ValueMap = try manifest.tree()
+            object[at: "metadata", "annotations", "kubernetes.io/change-cause"] = cause
+            result.manifests[index].bytes = Value.map(object).json
+        }
+        return result
     }
 
     private func prune(_ manifests: [Manifest], from objects: PlacedObjects, _ dryRun: DryRun) async -> Submission {

@@ -38,7 +38,7 @@ struct ClusterDiff: AsyncParsableCommand {
     /// Returns whether there are changes.
     private func compare(_ objects: PlacedObjects) async throws -> Bool {
         let application = try await Application(
-            of: objects, applySet: flags.applyset, flags.settings(for: objects, dryRun: .server), compares: true,
+            of: objects, flags, flags.settings(for: objects, dryRun: .server), compares: true,
             revise: Self.withoutSecrets)
         let changes: [ClusterChange] =
             try await application.objects.compactMap(Self.change) + application.obsolete().map(ClusterChange.removed)
