@@ -3,7 +3,7 @@ import APIErrors
 import Kubernetes
 @testable import Moves
 @testable import Scheduler
-import SchedulerEngine
+@testable import SchedulerEngine
 import SeededRandomness
 import Testing
 import Wire

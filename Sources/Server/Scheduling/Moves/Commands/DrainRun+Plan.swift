@@ -35,11 +35,12 @@ extension DrainRun {
     /// With `--allow-downtime`, all pods leave at once.
     private func entries(evicting moves: [Move]) async throws(APIError) -> [MoveReport.Pod] {
         let names: Set<PodName> = Set(moves.map(\.pod.name))
+        let downtime = try await ObservedDowntime(moving: moves.map(\.pod), in: cluster)
         var entries: [MoveReport.Pod] = []
         for move in moves {
             var entry = MoveReport.Pod(move.pod, .eviction)
-            entry.outages = try await cluster.dependents(of: move.pod.name).filter { names.isSuperset(of: $0.others) }
-                .map(\.title)
+            let served: [Dependent] = try await cluster.dependents(of: move.pod.name, sources: Set(drain.nodes))
+            entry.outages = downtime.lost(served, without: names, in: cluster)
             entries.append(entry)
         }
         return entries
@@ -78,7 +79,7 @@ extension DrainRun {
         let ready: Int = gate.siblings.count(where: \.isReady)
         if isProtected, !surges, (1..<gate.provenMin).contains(ready) {
             let reason = "an eviction would leave \(ready) of \(gate.replicas) pods ready, which may cause downtime"
-            return MoveReport.Pod(move.pod, .stay, reason)
+            return MoveReport.Pod(move.pod, .stay, "\(reason); --allow-downtime accepts that")
         }
         // The extra pod of a surge may satisfy a budget.
         let refusal: APIError? = preview.refusal.flatMap { surges && $0.isOfDisruptionBudget ? nil : $0 }
@@ -95,7 +96,8 @@ extension DrainRun {
         guard entry.method == .eviction, !entry.outages.isEmpty, !entry.outages.contains(entry.workload) else { return }
         var titles: Set<String> = []
         for sibling in preview.gate.siblings {
-            titles.formUnion(try await cluster.dependents(of: sibling.name).filter(\.others.isEmpty).map(\.title))
+            let served: [Dependent] = try await cluster.dependents(of: sibling.name, sources: [])
+            titles.formUnion(served.filter(\.others.isEmpty).map(\.title))
         }
         let others: [String] = titles.subtracting(entry.outages + [entry.workload]).sorted()
         guard !others.isEmpty else { return }

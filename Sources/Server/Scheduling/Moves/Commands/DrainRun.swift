@@ -7,9 +7,6 @@ import Wire
 
 /// Cordons nodes, and waits until their pods have left. It gives up no pod.
 struct DrainRun: CommandRun {
-    /// How long an eviction that passes no gate is not repeated after a refusal.
-    private static let retryInterval: Duration = .seconds(2)
-
     let cluster: any CommandedCluster
     let settings: MoveSettings
     let drain: MoveSettings.Drain
@@ -77,7 +74,8 @@ struct DrainRun: CommandRun {
             if drain.allowsDowntime || move.pod.isBeingDeleted { direct.append(move) } else { loop.add(move) }
         }
         downtime = try await ObservedDowntime(moving: all.map(\.pod), in: cluster)
-        (report.downtime, report.waitsFor) = ([], [])
+        report.downtime = []
+        report.waitsFor = []
     }
 
     mutating func step() async -> Bool {
@@ -108,7 +106,7 @@ struct DrainRun: CommandRun {
     private mutating func evictDirectly() async -> [MoveEvent] {
         for (index, move) in direct.enumerated() where !move.hasLeft && cluster.now >= move.retryAt {
             do throws(APIError) {
-                let served: [Dependent] = try await cluster.dependents(of: move.pod.name)
+                let served: [Dependent] = try await cluster.dependents(of: move.pod.name, sources: Set(drain.nodes))
                 // Nothing depends on a pod that an operator has removed since the last refusal.
                 if !served.isEmpty { direct[index].servedAtRequest = served }
                 try await remove(move.planned)
@@ -116,7 +114,7 @@ struct DrainRun: CommandRun {
             } catch {
                 direct[index].hasLeft = error.isNotFound
                 direct[index].wait = Move.Wait(refusal: error)
-                direct[index].retryAt = cluster.now + Self.retryInterval
+                direct[index].retryAt = cluster.now + MoveLoop.retryInterval
             }
         }
         defer { direct.removeAll(where: \.hasLeft) }

@@ -42,7 +42,7 @@ package struct MoveReport: Sendable {
 
     package var pods: [Pod] = []
     package var plan = MartletSchedulingV1.SchedulingSimulationStatus()
-    /// In a plan, the outages of its pods. In a result, what was observed without a ready pod.
+    /// In a plan, the outages of its pods. In a result, what was observed without a ready pod or a majority.
     package var downtime: [String] = []
     /// For whose sake a drain will wait, by the forecast that no other node takes the replacements.
     package var waitsFor: [String] = []

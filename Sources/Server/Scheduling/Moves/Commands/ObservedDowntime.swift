@@ -5,30 +5,36 @@ import Scheduler
 import SchedulerEngine
 import Wire
 
-/// The workloads, Services and budgets that a run has seen without a ready pod.
+/// The workloads, Services and budgets that a run has seen without a ready pod, or without their majority.
 ///
 /// It watches those of the moved pods, and of the pods that their replacements could preempt.
 struct ObservedDowntime {
     private(set) var titles: Set<String> = []
     private var watched: Set<String> = []
     private var namespaces: Set<String> = []
+    /// The workloads that had a majority at first, by title.
+    private var quorums: [String: (owner: String, replicas: Int)] = [:]
 
     init() {}
 
     init(moving pods: [PodDescription], in cluster: any MovedCluster) async throws(APIError) {
         let workloads: Set<String> = Set(pods.map(\.workloadTitle))
         let priority: Int32 = pods.filter(\.mayPreempt).map(\.priority).max() ?? .min
-        let found: (availability: [String: Bool], namespaces: Set<String>) = try await cluster.ask { engine in
-            var namespaces: Set<String> = []
-            let availability: [String: Bool] = engine.availability { pod in
-                guard pod.priority < priority || workloads.contains(pod.workloadTitle) else { return false }
-                namespaces.insert(pod.name.namespace)
-                return true
-            }
-            return (availability, namespaces)
+        let found: (pods: [PodDescription], ready: [String: Int]) = try await cluster.ask { engine in
+            engine.availability { $0.priority < priority || workloads.contains($0.workloadTitle) }
         }
-        watched = Set(found.availability.filter(\.value).keys)
-        namespaces = found.namespaces
+        watched = Set(found.ready.filter { $0.value > 0 }.keys)
+        namespaces = Set(found.pods.map(\.name.namespace))
+        for (title, members) in Dictionary(grouping: found.pods.filter(\.needsMajority), by: \.workloadTitle) {
+            let owner: String = members[0].owner ?? ""
+            let replicas: Int = cluster.owners[owner]?.replicas ?? members.count
+            if found.ready[title, default: 0] > replicas / 2 { quorums[title] = (owner, replicas) }
+        }
+    }
+
+    /// The titles of those dependents of a pod that have too few ready pods without it and without `gone`.
+    func lost(_ dependents: [Dependent], without gone: Set<PodName>, in cluster: any MovedCluster) -> [String] {
+        dependents.filter { Set($0.others).subtracting(gone).count < readyMin(of: $0.title, cluster) }.map(\.title)
     }
 
     /// A replacement may be ready before the next observation, so the evictions of each step count too.
@@ -36,13 +42,18 @@ struct ObservedDowntime {
         var evicted: Set<PodName> = []
         for case .evicted(let move, let dependents) in events {
             evicted.insert(move.pod.name)
-            titles.formUnion(dependents.filter { evicted.isSuperset(of: $0.others) }.map(\.title))
+            titles.formUnion(lost(dependents, without: evicted, in: cluster))
         }
         do throws(APIError) {
-            let availability: [String: Bool] = try await cluster.ask { [namespaces] engine in
-                engine.availability { namespaces.contains($0.name.namespace) }
+            let ready: [String: Int] = try await cluster.ask { [namespaces] engine in
+                engine.availability { namespaces.contains($0.name.namespace) }.ready
             }
-            titles.formUnion(watched.filter { availability[$0] == false })
+            titles.formUnion(watched.filter { ready[$0, default: .max] < readyMin(of: $0, cluster) })
         } catch { cluster.warn("downtime could not be observed: \(error.message)") }
+    }
+
+    /// A scale-down lowers the majority.
+    private func readyMin(of title: String, _ cluster: any MovedCluster) -> Int {
+        quorums[title].map { Gate.majority(of: min($0.replicas, cluster.owners[$0.owner]?.replicas ?? .max)) } ?? 1
     }
 }

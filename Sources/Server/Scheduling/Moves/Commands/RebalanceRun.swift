@@ -7,9 +7,6 @@ import Wire
 
 /// Executes one plan that frees or balances nodes. Which nodes are empty is read from the API server at the end.
 struct RebalanceRun: CommandRun {
-    /// How long a pod is awaited after its grace period.
-    private static let overdueMax: Duration = .seconds(30)
-
     var report = MoveReport()
     private let cluster: any CommandedCluster
     private let settings: MoveSettings
@@ -165,11 +162,7 @@ struct RebalanceRun: CommandRun {
                 cluster.warn("the pods could not be listed: \(error.message)")
                 return false
             }
-            let now: Timestamp = cluster.now
-            let areEnding = pods.allSatisfy {
-                $0.metadata.deletionTimestamp.map { now - $0 <= Self.overdueMax } ?? false
-            }
-            guard let pod = pods.first, areEnding else { continue }
+            guard let pod = pods.first, pods.allSatisfy({ $0.isEnding(now: cluster.now) }) else { continue }
             cluster.say("waiting: pod \(pod.name) is still terminating")
             return true
         }

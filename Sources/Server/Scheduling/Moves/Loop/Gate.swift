@@ -68,6 +68,9 @@ struct Gate {
     /// The titles whose downtime the user has confirmed.
     var acceptedDowntime: Set<String> = []
 
+    /// Two replicas cannot have a quorum that survives a loss, so one of them suffices.
+    static func majority(of replicas: Int) -> Int { replicas > 2 ? replicas / 2 + 1 : 1 }
+
     /// Why the workload may not begin or end a move now. It does not depend on the dependents.
     var obstacleInWorkload: Obstacle? {
         if let loss { return .lacks(loss) }

@@ -11,7 +11,7 @@ import Wire
 /// evicts a pod whose ``Gate`` is open. Higher priorities go first, and one ready pod of each workload at a time.
 struct MoveLoop {
     /// How long a refused request is not repeated.
-    private static let retryInterval: Duration = .seconds(2)
+    static let retryInterval: Duration = .seconds(2)
 
     let cluster: any MovedCluster
     let mover: Mover
@@ -122,7 +122,7 @@ struct MoveLoop {
 
     /// Adds what depends on the pod, and reads the pods of other workloads that an eviction would rely on.
     mutating func addDependents(to gate: inout Gate, of move: Move) async throws(APIError) {
-        gate.dependents = try await cluster.dependents(of: move.pod.name)
+        gate.dependents = try await cluster.dependents(of: move.pod.name, sources: Set(moves.values.map(\.planned.from)))
         gate.tie = try await cluster.ask { $0.tie(of: move.pod) }
         let now: Timestamp = now
         for dependent in gate.dependents {

@@ -26,9 +26,9 @@ protocol MovedCluster {
 }
 
 extension MovedCluster {
-    /// What a pod serves, as the watches show it.
-    func dependents(of name: PodName) async throws(APIError) -> [Dependent] {
-        try await ask { [owners] in $0.dependents(of: name, owners: owners) }
+    /// What a pod serves, as the watches show it, while pods are leaving the nodes `sources`.
+    func dependents(of name: PodName, sources: Set<String>) async throws(APIError) -> [Dependent] {
+        try await ask { [owners] in $0.dependents(of: name, owners: owners, sources: sources) }
     }
 }
 

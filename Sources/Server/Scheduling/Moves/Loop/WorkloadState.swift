@@ -96,7 +96,7 @@ struct WorkloadState {
         gate.siblings = others.compactMap { states[$0.metadata.uid] }
         gate.replicas = replicas
         gate.size = owner == nil ? replicas : min(replicas, first?.replicas ?? replicas)
-        if move.pod.needsMajority, replicas > 2, readyMax > replicas / 2 { gate.provenMin = replicas / 2 + 1 }
+        if move.pod.needsMajority, readyMax > replicas / 2 { gate.provenMin = Gate.majority(of: replicas) }
         gate.isSettling = isSettling
         gate.acceptedDowntime = move.acceptedDowntime
         // A real replacement shows what admission does even if a full quota has rejected the dry run.

@@ -9,8 +9,6 @@ import Wire
 struct InheritedEvictions {
     /// Time for a controller to create a replacement, and for the scheduler to place it.
     private static let placementMax: Duration = .seconds(5)
-    /// How long a pod is awaited after its grace period.
-    private static let overdueMax: Duration = .seconds(30)
 
     /// They stay in the status, so that the next leader inherits them too.
     let moves: [MartletSchedulingV1.PodMove]
@@ -26,10 +24,8 @@ struct InheritedEvictions {
     /// Returns whether the replacements have had their time. A StatefulSet creates one only when the old pod is gone.
     mutating func step(reader: any APIClient, now: Timestamp) async throws(APIError) -> Bool {
         for move in moves.map({ PodMove($0) }) {
-            guard let pod = try await reader.pod(named: move.pod), pod.metadata.uid == move.uid,
-                let due = pod.metadata.deletionTimestamp, now - due <= Self.overdueMax
-            else { continue }
-            awaitedUntil = now + Self.placementMax
+            guard let pod = try await reader.pod(named: move.pod), pod.metadata.uid == move.uid else { continue }
+            if pod.isEnding(now: now) { awaitedUntil = now + Self.placementMax }
         }
         return now >= awaitedUntil
     }

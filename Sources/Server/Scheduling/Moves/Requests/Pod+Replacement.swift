@@ -15,6 +15,9 @@ extension CoreV1.Pod {
 
     var name: PodName { PodName(metadata.namespace, metadata.name) }
 
+    /// Whether it is terminating. A pod is awaited for 30 seconds after its grace period.
+    func isEnding(now: Timestamp) -> Bool { metadata.deletionTimestamp.map { now - $0 <= .seconds(30) } ?? false }
+
     /// Says that a container cannot start or has restarted. The text follows the pod's name.
     var failure: String? {
         let reasons = (status.initContainerStatuses + status.containerStatuses).compactMap { $0.state.waiting?.reason }

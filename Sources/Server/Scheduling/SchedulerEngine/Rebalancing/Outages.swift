@@ -7,12 +7,6 @@ public struct Dependent: Equatable, Sendable {
     /// Accepts the labels of the new pods that will serve it; nil if that is not known of any.
     var selector: LabelSelector?
 
-    public init(title: String, others: [PodName], selector: LabelSelector? = nil) {
-        self.title = title
-        self.others = others
-        self.selector = selector
-    }
-
     /// - Parameter replacement: The labels of a pod that is ready before the old one leaves; nil if there is none.
     public func isServed(by replacement: Labels?) -> Bool { replacement.flatMap { selector?.accepts($0) } ?? false }
 }
@@ -29,12 +23,16 @@ struct Outages {
 
     typealias Group = (title: String, selector: LabelSelector)
 
-    /// Largest number of pods that a search beyond the pod's workload returns.
+    /// Largest number of staying pods that a search beyond the pod's workload returns.
     private static let foreignPodsMax: Int = 8
 
+    /// The nodes that pods are leaving. Their pods are listed, but end no search.
+    private let sources: Set<String>
     private var known: [Key: [Group]] = [:]
     private var podsByAddress: [String: [PodEntry]]?
     private var hasServiceWithoutSelector: Bool?
+
+    init(sources: Set<String> = []) { self.sources = sources }
 
     /// - Parameters:
     ///   - owners: UIDs of the controllers of its workload.
@@ -50,16 +48,16 @@ struct Outages {
         var dependents: [Dependent] = []
         if pod.isLongRunning {
             let all = LabelSelector([])
-            let others: [PodEntry] = engine.serving(families.joined(), all, beside: entry, countMax: othersMax)
+            let others: [PodEntry] = serving(families.joined(), all, beside: entry, countMax: othersMax, engine)
             dependents.append(
                 Dependent(title: pod.workloadTitle, others: others.map(\.description.name), selector: all))
         }
         for (title, selector) in groups(of: pod, in: engine) {
-            var others: [PodEntry] = engine.serving(families.joined(), selector, beside: entry, countMax: othersMax)
+            var others: [PodEntry] = serving(families.joined(), selector, beside: entry, countMax: othersMax, engine)
             // A sibling usually spares the search through all pods.
-            if others.allSatisfy(\.description.mobility.isDetached) {
+            if others.allSatisfy({ $0.description.mobility.isDetached || sources.contains($0.nodeName ?? "") }) {
                 let countMax: Int = min(othersMax, Self.foreignPodsMax)
-                others = engine.serving(engine.pods.values, selector, beside: entry, countMax: countMax)
+                others = serving(engine.pods.values, selector, beside: entry, countMax: countMax, engine)
             }
             dependents.append(Dependent(title: title, others: others.map(\.description.name), selector: selector))
         }
@@ -144,19 +142,20 @@ struct Outages {
         known[key] = groups
         return groups
     }
-}
 
-extension SchedulerEngine {
     /// Those of `pods` that serve beside a pod, in its namespace.
-    fileprivate func serving(
-        _ pods: some Sequence<PodEntry>, _ selector: LabelSelector, beside pod: PodEntry, countMax: Int
+    private func serving(
+        _ pods: some Sequence<PodEntry>, _ selector: LabelSelector, beside pod: PodEntry, countMax: Int,
+        _ engine: borrowing SchedulerEngine
     ) -> [PodEntry] {
         let namespace: String = pod.description.name.namespace
         var found: [PodEntry] = []
+        var staying: Int = 0
         for other in pods where other !== pod && other.description.name.namespace == namespace {
-            guard selector.accepts(other.description.labels), isServing(other) else { continue }
+            guard selector.accepts(other.description.labels), engine.isServing(other) else { continue }
             found.append(other)
-            if found.count == countMax { break }
+            if !sources.contains(other.nodeName ?? "") { staying += 1 }
+            if staying == countMax { break }
         }
         return found
     }

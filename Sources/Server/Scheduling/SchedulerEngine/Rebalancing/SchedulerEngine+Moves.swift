@@ -24,7 +24,7 @@ extension SchedulerEngine {
     }
 
     /// - Parameter owners: By UID. They tell which ReplicaSets belong to one Deployment.
-    public func dependents(of name: PodName, owners: [String: OwnerDescription]) -> [Dependent] {
+    public func dependents(of name: PodName, owners: [String: OwnerDescription], sources: Set<String>) -> [Dependent] {
         guard let pod = pod(named: name) else { return [] }
         var family: [String] = pod.owner.map { [$0] } ?? []
         if let parent = pod.isExtra ? pod.owner : pod.owner.flatMap({ owners[$0]?.parent }),
@@ -32,7 +32,7 @@ extension SchedulerEngine {
         {
             family = [parent] + owners.filter { $0.value.parent == parent }.keys.sorted()
         }
-        var outages: Outages = Outages()
+        var outages: Outages = Outages(sources: sources)
         return outages.dependents(of: pod, owners: family, othersMax: .max, in: self)
     }
 
@@ -63,18 +63,20 @@ extension SchedulerEngine {
         return Set(others.filter { !$0.isBeingDeleted && isRequired($0) }.compactMap(\.nodeName))
     }
 
-    /// The workloads, Services and budgets of some pods, by title, and whether one of these pods serves each.
-    public func availability(of isIncluded: (PodDescription) -> Bool) -> [String: Bool] {
+    /// Some pods, and how many of them serve each of their workloads, Services and budgets, by title.
+    public func availability(of isIncluded: (PodDescription) -> Bool) -> (pods: [PodDescription], ready: [String: Int])
+    {
         var outages: Outages = Outages()
-        var found: [String: Bool] = [:]
-        for entry in pods.values where !entry.description.isBeingDeleted && isIncluded(entry.description) {
+        var ready: [String: Int] = [:]
+        let included: [PodEntry] = pods.values.filter { !$0.description.isBeingDeleted && isIncluded($0.description) }
+        for entry in included {
             let pod: PodDescription = entry.description
             let workloads: [String] = pod.isLongRunning ? [pod.workloadTitle] : []
-            for title in workloads + outages.groups(of: pod, in: self).map(\.title) where found[title] != true {
-                found[title] = isServing(entry)
+            for title in workloads + outages.groups(of: pod, in: self).map(\.title) {
+                ready[title, default: 0] += isServing(entry) ? 1 : 0
             }
         }
-        return found
+        return (included.map(\.description), ready)
     }
 
     /// Whether a long-running pod is ready and has not restarted; nil if it is gone or terminating, or its node has failed.
