@@ -493,6 +493,32 @@ def test_the_plan_lists_the_downtime_of_pinned_pods(site: Site) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+def test_the_plan_and_the_result_list_a_lost_majority(site: Site) -> None:
+    nodes = site.only_nodes(3)
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": nodes[:2]}]}
+    affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}
+    site.run("db", "100m", 3, kind="statefulsets", spec={"affinity": affinity})
+    # One pod stays on a node that is not drained, and that takes no replacement.
+    kept = min(nodes[:2], key=lambda node: site.places()["db", node])
+    assert site.places()["db", kept] == 1
+    site.kubectl("cordon", kept)
+    [drained] = set(nodes[:2]) - {kept}
+    words = ["drain", drained, "--json"]
+    assert json.loads(site.martlet(*words, "--dry-run").stdout)["waitsFor"] == ["StatefulSet default/db"]
+    words.append("--allow-downtime")
+    assert json.loads(site.martlet(*words, "--dry-run").stdout)["downtime"] == ["StatefulSet default/db"]
+    done = site.martlet(*words, "--yes")
+    assert done.returncode == 0 and json.loads(done.stdout)["downtime"] == ["StatefulSet default/db"], done.stderr
+
+
+def test_balancing_separates_the_pods_of_a_stateful_set(site: Site) -> None:
+    with site.only_node():
+        site.run("db", "100m", 3, kind="statefulsets")
+    done = site.martlet("rebalance", "--balance", "--yes", "--probation=0s")
+    assert done.returncode == 0 and len(site.places()) == 3, done.stdout + done.stderr
+    assert "No imbalance was found" in site.martlet("rebalance", "--balance").stdout
+
+
 def test_a_drain_waits_for_a_replacement_that_restarts_once(site: Site) -> None:
     def restarts() -> int:
         return site.must("GET", path)["status"]["containerStatuses"][0]["restartCount"]

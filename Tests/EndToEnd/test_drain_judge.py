@@ -131,9 +131,14 @@ class Trial:
         return copy.is_at_rest(PATIENT_SECONDS) and all(copy.is_blocked(pod) or self.excuses(pod) for pod in pods)
 
     def lost(self) -> set[str]:
-        """The titles of the workloads and Services that have been without a ready pod."""
+        """The titles of the workloads and Services that have been without a ready pod, or have lost their majority."""
         copy = self.ours
-        lost = [(one.kind, one.name) for one in self.story.workloads if one.kind != JOB and not copy.fewest_ready(one)]
+
+        def is_lost(workload: Workload) -> bool:
+            counts = [len(names) for _, names in copy.ready_history({"app": workload.name})]
+            return min(counts) == 0 or min(counts) < workload.majority <= counts[0]
+
+        lost = [(one.kind, one.name) for one in self.story.workloads if one.kind != JOB and is_lost(one)]
         lost += [("Service", name) for name in self.story.services if copy.has_lost(name)]
         return {f"{kind} {copy.namespace}/{name}" for kind, name in lost}
 
@@ -384,8 +389,10 @@ def test_a_rebalancing_harms_nobody(site: Site, seed: int, goal: str, tmp_path: 
         copy.await_rest(quiet_seconds=2)
         result = json.loads((tmp_path / "result").read_text())
         faults = [f"Service {name} lost its last endpoint" for name in story.services if copy.has_lost(name)]
-        # To balance, a run closes overloaded nodes, of which a story has none.
-        avoided = usual - reached - set(result["plan"].get("freedNodes", [])) - (empty if goal == "pack" else set())
+        # To balance, a run closes overloaded nodes, of which a story has none, and to separate replicas the empty ones.
+        separates = any(move.get("balances") == "Nodes" for move in result["plan"].get("moves", []))
+        closed = empty - set(result["plan"].get("openedNodes", [])) if separates else empty if goal == "pack" else set()
+        avoided = usual - reached - set(result["plan"].get("freedNodes", [])) - closed
         faults += [f"bystanders avoid {node}, which the run does not leave empty" for node in sorted(avoided)]
         faults += [f"{name_of(node)} keeps a taint" for node in copy.nodes() if node["spec"].get("taints")]
         faults += [f"{name_of(pod)} is left in the middle of a move" for pod in copy.pods.objects if is_moving(pod)]

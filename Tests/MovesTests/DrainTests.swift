@@ -176,6 +176,19 @@ struct DrainTests {
         #expect(drain.plan?.downtime.contains("Deployment default/web") == true && drain.plan?.waitsFor == [])
     }
 
+    @Test("lists no Service that another workload keeps serving", arguments: [false, true])
+    func servedElsewhere(allowsDowntime: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        let pin: String = "nodeSelector: {kubernetes.io/hostname: n0},"
+        let web = try await world.add(
+            ModelWorkload("web", cpu: "100m", spec: pin), on: Array(repeating: "n0", count: 10))
+        try await world.add(ModelWorkload("other"), on: ["n1"])
+        world.services = [PodName("default", "all"): ["tier": "all"]]
+        let drain: ModelCommand = world.drain("n0", allowsDowntime: allowsDowntime)
+        #expect(try await world.run(seconds: 300) { _ in drain.hasSucceeded })
+        #expect(drain.plan?.downtime == [web.title] && drain.result?.downtime == [web.title])
+    }
+
     @Test("expects no wait for a pod that requires the node of one that moves after it")
     func follower() async throws {
         let world = try RebalancingWorld(nodes: 2)

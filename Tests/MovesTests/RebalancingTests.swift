@@ -285,6 +285,28 @@ struct RebalanceTests {
         #expect((web.nodes == ["n0", "n2"]) != helps && world.evictions == (helps ? 1 : 0))
     }
 
+    @Test("separates replicas among the nodes in use, although the scheduler prefers an empty one")
+    func separates() async throws {
+        let world = try RebalancingWorld(nodes: 4)
+        let web = try await world.add(ModelWorkload("web"), on: ["n0", "n0", "n1"])
+        try await world.add(ModelWorkload("other", cpu: "4"), on: ["n2"])
+        let command: ModelCommand = world.start { $0.plan.options?.balance = true }
+        try await world.finish()
+        #expect(command.hasSucceeded && web.nodes == ["n0", "n1", "n2"])
+    }
+
+    @Test("evicts a pod that cannot surge to balance, and stops if that has not helped", arguments: [true, false])
+    func balancesByEviction(helps: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 3)
+        let web = try await world.add(ModelWorkload("web", allowsSurge: false), on: ["n0", "n0", "n0"])
+        let command: ModelCommand = world.start { $0.plan.options?.balance = true }
+        try await world.run(seconds: 1)
+        for node in helps ? [] : ["n1", "n2"] { world.set(taint: "reserved", true, on: node) }
+        try await world.finish()
+        #expect(command.hasSucceeded == helps && command.hasSaid("does not help") != helps)
+        #expect(web.nodes == (helps ? ["n0", "n1", "n2"] : ["n0", "n0", "n0"]) && world.evictions == (helps ? 2 : 1))
+    }
+
     @Test("moves pods to the cheaper empty node of its plan, and to no other")
     func prices() async throws {
         let world = try RebalancingWorld(nodes: 4)

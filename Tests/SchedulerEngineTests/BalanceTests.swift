@@ -15,7 +15,7 @@ import Testing
         var smooths = false
         private var random: SeededRandom
 
-        /// Freeing nodes may put replicas together, so only such workloads keep a balancing from undoing that.
+        /// Freeing nodes may put replicas together, and a balancing separates them unless their constraint allows that.
         private let mayShareNodes: Bool
 
         init(seed: UInt64, mayShareNodes: Bool = false) {
@@ -171,6 +171,16 @@ import Testing
             let usual = cluster.run(balancing: true, seconds: 0).moves
             cluster.usage[cluster.contents.pods[0].name, default: .zero].x += 3000
             #expect(cluster.run(balancing: true).moves == usual, "seed \(seed)")
+        }
+    }
+
+    /// Separating replicas takes no node that packing has freed, so each further packing lowers the nodes in use.
+    @Test func andPackingComeToRestIfReplicasShareNodes() {
+        for seed in Seeds.of(1...100) {
+            var cluster = Cluster(seed: seed)
+            let plans: [ConsolidationPlan] = (0..<10).map { cluster.run(balancing: $0 % 2 == 0, seconds: 7200) }
+            #expect(plans.dropFirst().flatMap(\.openedNodes) == [], "seed \(seed)")
+            #expect(plans.suffix(2).flatMap(\.moves) == [], "seed \(seed)")
         }
     }
 

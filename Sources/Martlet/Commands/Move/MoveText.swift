@@ -64,11 +64,11 @@ struct MoveText: Sendable {
             ? [] : ["These nodes are empty already: \(report.emptyNodes.joined(separator: " "))"]
         let found: [MartletSchedulingV1.Imbalance] = report.plan.imbalances
         guard !report.pods.isEmpty else {
+            if goal == .pack { return ["No node \(empty.isEmpty ? "" : "in use ")can be freed."] + empty }
             return [
-                goal == .pack
-                    ? "No node \(empty.isEmpty ? "" : "in use ")can be freed."
-                    : found.isEmpty ? "No imbalance was found in the plan's scope." : "No imbalance can be repaired."
-            ] + empty
+                found.isEmpty ? "No imbalance was found in the plan's scope." : "No imbalance can be repaired.",
+                "Balancing checks the spread of replicas and the nodes' measured usage. It does not compare requests.",
+            ]
         }
         let nodes = "\(report.plan.freedNodes.count) of \(report.plan.summary.before.nodesInUse.counting("node"))"
         let repaired = "\(found.count(where: \.obstacle.isEmpty)) of \(found.count.counting("imbalance"))"

@@ -20,8 +20,8 @@ struct RebalanceCommand: AsyncParsableCommand {
                 martlet rebalance --cordon --node-selector pool=general
 
             With --balance, it frees no node. It makes the fewest moves that restore the pods' spread constraints, \
-            spread replicas over zones and nodes, and relieve overloaded nodes. It undoes a move if the scheduler \
-            chooses a node that does not help, so it leaves most pods alone that cannot surge:
+            spread replicas over zones and nodes, and relieve overloaded nodes. It undoes a surge if the scheduler \
+            chooses a node that does not help. It evicts other pods only if the scheduler's scores favor one that helps:
 
                 martlet rebalance --balance --max-usage-percent 75
 

@@ -95,6 +95,8 @@ struct Setback: Equatable, Sendable {
         case passing
         /// The same would happen again.
         case rejected
+        /// An eviction has not helped, and cannot be undone.
+        case futile
         /// New pods do not work. Other moves may have the same cause.
         case failed(MoveFailures.Cause)
     }

@@ -62,7 +62,7 @@ extension MoveLoop {
         guard !new.spec.nodeName.isEmpty, !move.isHelpful else { return nil }
         if let reason = try await objection(to: new, of: move, scope) {
             let place: String = "the replacement of pod \(name) has got \(new.spec.nodeName)"
-            return Setback(.rejected, "\(place), which does not help: \(reason)")
+            return Setback(move.hasLeft ? .futile : .rejected, "\(place), which does not help: \(reason)")
         }
         move.isHelpful = true
         return nil
@@ -88,13 +88,13 @@ extension MoveLoop {
             $0.node(named: node).map { selector.accepts($0.labels) } ?? true
         }
         guard isSelected else { return "that node does not match the node selector" }
-        guard move.planned.balances != nil, move.isDetached, let owner = move.owner else { return nil }
+        guard move.planned.balances != nil else { return nil }
         var placed: PodMove = move.planned
         placed.to = node
         var limits = ConsolidationLimits()
         limits.options = scope.options
         limits.options.balances = true
-        limits.placed = PlacedMove(placed, replacement: new.name, owner: owner)
+        limits.placed = PlacedMove(placed, pod: move.pod, replacement: new.name)
         if let kept = try await cluster.plan(limits).keptNodes.first { return kept.message }
         // The mark keeps later plans from moving the pod again soon.
         try await client.annotate(new, [MoveAnnotation.replaces: move.uid])

@@ -122,7 +122,8 @@ struct MoveLoop {
 
     /// Adds what depends on the pod, and reads the pods of other workloads that an eviction would rely on.
     mutating func addDependents(to gate: inout Gate, of move: Move) async throws(APIError) {
-        gate.dependents = try await cluster.dependents(of: move.pod.name, sources: Set(moves.values.map(\.planned.from)))
+        gate.dependents = try await cluster.dependents(
+            of: move.pod.name, sources: Set(moves.values.map(\.planned.from)))
         gate.tie = try await cluster.ask { $0.tie(of: move.pod) }
         let now: Timestamp = now
         for dependent in gate.dependents {
@@ -334,7 +335,7 @@ struct MoveLoop {
     /// Whether the controller is newer than the watch has shown, as ``EvictionFirst`` describes.
     private func hasChanged(ownerOf pod: CoreV1.Pod) async throws(APIError) -> Bool {
         guard let uid = pod.metadata.controllerReference?.uid, let known = cluster.owners[uid] else { return false }
-        return try await client.ownerGeneration(of: pod).map { $0 != known.generation } ?? false
+        return try await client.owner(of: pod).map { $0.generation != known.generation } ?? false
     }
 
     /// Sends the eviction. Returns nil if it was accepted.

@@ -52,6 +52,7 @@ struct MoveFailures {
         switch setback.kind {
         case .failed(let cause) where mayPause: fail(owner, cause, setback.message, now: now)
         case .failed, .rejected: skip(owner, setback.message, until: now + Self.skipAfterRejection)
+        case .futile: skip(owner, setback.message, until: now + Self.skipAfterFailure)
         case .passing: skip(owner, setback.message, until: now + Self.skipAfterChange)
         }
     }

@@ -40,8 +40,9 @@ struct Rebalancing {
         for case (let move, let pod?) in zip(moves, pods) {
             planned.append(Move(move, pod: pod, probation: probation, now: now))
         }
-        guard !unfreed.isEmpty else { return }
+        guard moves.contains(where: { $0.freesSource || $0.balances == .nodes }) else { return }
         emptyNodes = Set(try await cluster.ask { $0.emptyNodes(options, nowSeconds: now.seconds) }.keys)
+        emptyNodes.subtract(moves.filter { !$0.freesSource }.map(\.to))
     }
 
     var isOver: Bool { planned.isEmpty && loop.moves.isEmpty }

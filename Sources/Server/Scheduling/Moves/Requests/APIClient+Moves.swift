@@ -6,7 +6,7 @@ import SchedulerEngine
 import Wire
 
 /// The controller of a pod.
-private struct PodOwner {
+struct PodOwner {
     var generation: Int
     var template: CoreV1.PodTemplateSpec?
     /// Labels that all its pods have.
@@ -44,26 +44,12 @@ extension APIClient {
         _ = try await create(eviction.tree, at: address, WriteOptions(isDryRun: isDryRun))
     }
 
-    /// The pod that the controller would create in place of this one.
-    ///
-    /// - Returns: Also whether both have the same template, so that any difference comes from admission.
-    func replacement(for old: CoreV1.Pod) async throws(APIError) -> (pod: CoreV1.Pod, isComparable: Bool) {
-        let owner: PodOwner? = try await owner(of: old)
-        return (
-            old.replacement(from: owner?.template, claimTemplates: owner?.claimTemplates ?? []),
-            owner?.hasOtherTemplate != true
-        )
-    }
-
     /// Returns nil unless the pod belongs to a Deployment's ReplicaSet.
     func replicaSet(of pod: CoreV1.Pod) async throws(APIError) -> AppsV1.ReplicaSet? {
         guard let owner = pod.metadata.controllerReference, owner.kind == "ReplicaSet" else { return nil }
         let set = try await get(AppsV1.ReplicaSet.self, namespace: pod.metadata.namespace, name: owner.name)
         return set.metadata.uid == owner.uid && set.deploymentReference != nil ? set : nil
     }
-
-    /// Returns nil for Jobs and custom controllers, and if the controller is gone.
-    func ownerGeneration(of pod: CoreV1.Pod) async throws(APIError) -> Int? { try await owner(of: pod)?.generation }
 
     /// Selects at least the pods of the same workload. For a Deployment, these are the pods of all its ReplicaSets.
     func siblings(of pod: CoreV1.Pod) async throws(APIError) -> Selection {
@@ -73,7 +59,7 @@ extension APIClient {
     }
 
     /// Returns nil for Jobs and custom controllers, and if the controller is gone.
-    private func owner(of pod: CoreV1.Pod) async throws(APIError) -> PodOwner? {
+    func owner(of pod: CoreV1.Pod) async throws(APIError) -> PodOwner? {
         // The name of a detached pod's ReplicaSet comes from an annotation, and becomes part of a path.
         guard let owner = pod.metadata.controllerReference, !owner.name.contains("/"), !owner.name.hasPrefix(".") else {
             return nil

@@ -29,10 +29,11 @@ struct Admission {
 extension APIClient {
     func admission(ofReplacing old: CoreV1.Pod) async -> Admission {
         do throws(APIError) {
-            let (wanted, isComparable) = try await replacement(for: old)
+            let owner: PodOwner? = try await owner(of: old)
+            let wanted: CoreV1.Pod = old.replacement(from: owner?.template, claimTemplates: owner?.claimTemplates ?? [])
             let address = ResourceAddress(CoreV1.Pod.messageType, namespace: old.metadata.namespace)
             let new = CoreV1.Pod(unchecked: try await create(wanted.tree, at: address, WriteOptions(isDryRun: true)))
-            guard isComparable else { return Admission(labels: new.described.labels) }
+            if owner?.hasOtherTemplate == true { return Admission(labels: new.described.labels) }
             return Admission(
                 labels: new.described.labels, loss: new.loss(since: old, comparesSecurity: false),
                 lacksContainer: new.lacksContainer(of: old))

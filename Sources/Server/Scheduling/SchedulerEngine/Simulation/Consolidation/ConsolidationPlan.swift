@@ -23,26 +23,29 @@ public struct PodMove: Equatable, Sendable {
     }
 }
 
-/// A surge that balances, and whose replacement has got a node.
+/// A move that balances, and whose replacement has got a node.
 public struct PlacedMove: Equatable, Sendable {
     /// Its target is that node.
     public var move: PodMove
+    /// As it was before the move.
+    public var pod: PodDescription
     public var replacement: PodName
-    /// UID of the ReplicaSet.
-    public var owner: String
 
-    public init(_ move: PodMove, replacement: PodName, owner: String) {
+    public init(_ move: PodMove, pod: PodDescription, replacement: PodName) {
         self.move = move
+        self.pod = pod
         self.replacement = replacement
-        self.owner = owner
     }
 
-    /// Turns the cluster into what it would be without the surge.
+    /// The move identifies the pod.
+    public static func == (left: PlacedMove, right: PlacedMove) -> Bool {
+        left.move == right.move && left.replacement == right.replacement
+    }
+
+    /// Turns the cluster into what it would be without the move.
     public func undo(in cluster: inout ClusterContents) {
-        cluster.pods.removeAll { $0.name == replacement }
-        guard let index = cluster.pods.firstIndex(where: { $0.name == move.pod }) else { return }
-        cluster.pods[index].owner = owner
-        cluster.pods[index].isReplica = true
+        cluster.pods.removeAll { $0.name == replacement || $0.name == pod.name }
+        cluster.pods.append(pod)
     }
 }
 

@@ -1,7 +1,8 @@
 // Restoring the spread of pods, and relieving overloaded nodes.
 //
 // No move of any plan raises the moves that a ``SpreadGoal`` needs, or takes a node near the usage limit. So balancing ends,
-// and packing does not undo it. The exception is the goal over nodes, which comes last and yields to the others.
+// and packing does not undo it. The exception is the goal over nodes, which comes last and yields to the others. It takes an
+// empty node only for replicas that are piled higher than any plan piles them. So it does not undo packing.
 
 extension ConsolidationPlanner {
     /// A node that stays overloaded loses only pods that use this fraction of it.
@@ -10,7 +11,7 @@ extension ConsolidationPlanner {
     private static let restSeconds: Int64 = 3600
 
     private enum Problem {
-        case skew(SpreadGoal, pods: [PodEntry])
+        case skew(SpreadGoal, pods: [PodEntry], mayOpenNodes: Bool)
         case overload(node: Int)
     }
 
@@ -48,7 +49,7 @@ extension ConsolidationPlanner {
                 let before: Int = plan.moves.count
                 findings[index].cause =
                     switch findings[index].problem {
-                    case .skew(let goal, let pods): spread(pods, goal)
+                    case .skew(let goal, let pods, let mayOpenNodes): spread(pods, goal, mayOpenNodes: mayOpenNodes)
                     case .overload(let node): relieve(node)
                     }
                 findings[index].imbalance.obstacle = findings[index].cause?.message
@@ -82,23 +83,23 @@ extension ConsolidationPlanner {
             let imbalance = Imbalance(
                 reason: goal.reason, subject: pods[0].description.workloadTitle,
                 message: "its pods are spread \(numbers) over \(goal.domainsName)\(rule)")
-            found.append(Finding(problem: .skew(goal, pods: pods), imbalance: imbalance))
+            let mayOpenNodes: Bool = reason != .nodes || most > Workload.podsOnNodeMax(of: pods.count)
+            found.append(Finding(problem: .skew(goal, pods: pods, mayOpenNodes: mayOpenNodes), imbalance: imbalance))
         }
         return found
     }
 
     /// Returns why the pods stay skewed; nil if they do not.
-    private mutating func spread(_ pods: [PodEntry], _ goal: SpreadGoal) -> KeptNode.Cause? {
+    private mutating func spread(_ pods: [PodEntry], _ goal: SpreadGoal, mayOpenNodes: Bool) -> KeptNode.Cause? {
         var failed: [UInt64: KeptNode.Cause] = [:]
         while case let needed = goal.movesNeeded(goal.counts(in: &engine)), needed > 0 {
             let sources: [(pod: PodEntry, node: Int)] = mostCrowdedFirst(pods, goal)
             guard let (pod, node) = sources.first(where: { failed[$0.pod.number] == nil }) else {
                 return sources.first.flatMap { failed[$0.pod.number] } ?? .init(.skew, "no pod can leave")
             }
-            // The scheduler must obey a required constraint, so an eviction is certain to help.
-            let cause: KeptNode.Cause? =
-                obstacle(toMoving: pod, from: node) ?? (goal.isRequired ? nil : finality(of: pod))
-            failed[pod.number] = cause ?? move(pod, from: node, for: goal, below: needed)
+            failed[pod.number] =
+                obstacle(toMoving: pod, from: node)
+                ?? move(pod, from: node, for: goal, below: needed, mayOpenNodes: mayOpenNodes)
             commit(balancing: goal.reason)
         }
         return nil
@@ -123,16 +124,29 @@ extension ConsolidationPlanner {
     }
 
     /// Moves a pod in the trial to the emptiest domain, so that its goal needs fewer moves than before.
-    private mutating func move(_ pod: PodEntry, from node: Int, for goal: SpreadGoal, below needed: Int) -> KeptNode
-        .Cause?
-    {
+    private mutating func move(
+        _ pod: PodEntry, from node: Int, for goal: SpreadGoal, below needed: Int, mayOpenNodes: Bool
+    ) -> KeptNode.Cause? {
         let start: Int = trial.steps.count
+        let name: PodName = pod.description.name
         trial.lift(pod, in: &engine)
         var additions: SpreadGoal.Additions = goal.additions(in: &engine)
         let useful: [Int] = targets.filter {
             additions.pods(around: $0) != nil && additions.movesNeeded(withPodOn: $0) < needed
         }
         var found: Candidates = candidates(for: pod, among: useful, except: [node])
+        if goal.reason == .nodes { keepSpread(of: pod, from: node, includingSoftGoals: true, &found) }
+        if !mayOpenNodes {
+            let text = "would need an empty node, which only replicas with more than two thirds on one node get"
+            found.exclude(.init(.noRoom, pod: name, text)) { !engine.isInUse($0) }
+        }
+        // An eviction cannot be undone. The scheduler must obey a required constraint, and otherwise chooses freely.
+        if !goal.isRequired, !facts.surges(pod.description) {
+            let choices: Set<Int> = choicesOfScheduler(for: pod)
+            let doAllHelp: Bool = choices.isSubset(of: found.nodes)
+            let text = "cannot surge, and after an eviction the scheduler may choose a node that does not help"
+            found.exclude(.init(.noSurge, pod: name, text)) { !doAllHelp || !choices.contains($0) }
+        }
         // A target that is good for the pod's other goals spares further moves.
         for other in [goal] + spreadGoals.goals(of: pod.podClass, in: &engine) {
             let additions: SpreadGoal.Additions = other.additions(in: &engine)
@@ -140,6 +154,18 @@ extension ConsolidationPlanner {
             if let least { found.nodes.removeAll { additions.pods(around: $0) != least } }
         }
         return place(pod, among: found, undoingTo: start, or: "fits on no node that would even out its workload")
+    }
+
+    /// The nodes with the highest score for a lifted pod, among all that pass the scheduler's filters.
+    private mutating func choicesOfScheduler(for pod: PodEntry) -> Set<Int> {
+        let cache: ClassCache = engine.evaluate(pod.podClass)
+        guard engine.narrow(pod.podClass, cache) else { return [] }
+        let feasible: [Int] = engine.table.nodes.indices.filter {
+            engine.table.nodes[$0] != nil && cache.feasible[$0] != 0
+        }
+        guard feasible.count > 1, let scores = engine.totals(pod.podClass, cache) else { return Set(feasible) }
+        let highest: Int32 = feasible.reduce(.min) { max($0, scores[$1]) }
+        return Set(feasible.filter { scores[$0] == highest })
     }
 
     // MARK: Usage
@@ -221,6 +247,13 @@ extension ConsolidationPlanner {
         return pod.replaces == nil ? nil : .init(.minAge, pod: pod.name, "was moved less than an hour ago")
     }
 
+    /// The scheduler may know nothing of usage, and only a surge can be undone then.
+    private func finality(of pod: PodEntry) -> KeptNode.Cause? {
+        guard !facts.surges(pod.description) else { return nil }
+        return .init(
+            .noSurge, pod: pod.description.name, "cannot surge, so a move that does not help could not be undone")
+    }
+
     private mutating func move(_ pod: PodEntry, off node: Int) -> KeptNode.Cause? {
         let start: Int = trial.steps.count
         trial.lift(pod, in: &engine)
@@ -246,15 +279,9 @@ extension ConsolidationPlanner {
             if additions.movesNeeded(withPodOn: target) < before { helps = true }
         }
         guard helps else { return }
-        let found: Candidates = candidates(for: pod, among: [target], except: [source])
+        var found: Candidates = candidates(for: pod, among: [target], except: [source])
+        if move.balances == .nodes { keepSpread(of: pod, from: source, includingSoftGoals: true, &found) }
         cause = found.nodes.isEmpty ? found.cause ?? .init(.noRoom, "that node does not accept the pod") : nil
-    }
-
-    /// The scheduler may choose a node that does not help, and only a surge can be undone then.
-    private func finality(of pod: PodEntry) -> KeptNode.Cause? {
-        guard !facts.surges(pod.description) else { return nil }
-        return .init(
-            .noSurge, pod: pod.description.name, "cannot surge, so a move that does not help could not be undone")
     }
 
     private func obstacle(toMoving pod: PodEntry, from node: Int) -> KeptNode.Cause? {

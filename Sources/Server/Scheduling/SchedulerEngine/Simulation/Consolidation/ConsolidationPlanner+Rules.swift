@@ -7,7 +7,7 @@ extension ConsolidationPlanner {
         /// The rule that has excluded the last node.
         var cause: KeptNode.Cause?
 
-        fileprivate mutating func exclude(_ cause: @autoclosure () -> KeptNode.Cause, where isExcluded: (Int) -> Bool) {
+        mutating func exclude(_ cause: @autoclosure () -> KeptNode.Cause, where isExcluded: (Int) -> Bool) {
             guard !nodes.isEmpty else { return }
             nodes.removeAll(where: isExcluded)
             if nodes.isEmpty { self.cause = cause() }
@@ -30,7 +30,7 @@ extension ConsolidationPlanner {
         keepHeadroom(for: pod, &found)
         keepBelowUsageLimit(pod, &found)
         keepSoftRules(of: pod, from: origin, cache, &found)
-        keepSpread(of: pod, from: origin, &found)
+        keepSpread(of: pod, from: origin, includingSoftGoals: !limits.options.allows(.softRules), &found)
         return found
     }
 
@@ -48,9 +48,9 @@ extension ConsolidationPlanner {
     }
 
     /// No move makes work for a later plan that balances.
-    private mutating func keepSpread(of pod: PodEntry, from origin: Int, _ found: inout Candidates) {
+    mutating func keepSpread(of pod: PodEntry, from origin: Int, includingSoftGoals: Bool, _ found: inout Candidates) {
         for goal in spreadGoals.goals(of: pod.podClass, in: &engine)
-        where !found.nodes.isEmpty && (goal.isRequired || !limits.options.allows(.softRules)) {
+        where !found.nodes.isEmpty && (goal.isRequired || includingSoftGoals) {
             var additions: SpreadGoal.Additions = goal.additions(in: &engine)
             let before: Int = additions.movesNeeded(withPodOn: origin)
             // The spread over nodes yields to all other goals.
