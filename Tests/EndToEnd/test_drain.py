@@ -478,6 +478,9 @@ def test_pods_that_require_each_others_node_leave_together(site: Site) -> None:
     plan = json.loads(site.martlet("drain", nodes[0], "--dry-run", "--json").stdout)
     assert plan["downtime"] == ["Deployment default/close", "Service default/close"]
     assert site.martlet("drain", nodes[0], "--yes", "--probation=0s").returncode == 0
+    if isinstance(site.plane, MixedCluster):
+        # kube-scheduler would retry the pending pods only after five minutes.
+        site.kubectl("delete", "pods", "--field-selector=spec.nodeName=")
     eventually(lambda: site.places() == {("close", nodes[1]): 3})
 
 
