@@ -64,12 +64,22 @@ extension Registry {
         return .tree(try Self.scale(of: tree, operation).tree, status: 200)
     }
 
-    /// Returns an object with the replicas of a Scale. The request's manager owns them.
+    /// Returns an object with the replicas of a Scale. The request's manager owns them, unless they become 0.
     private func ownedAndScaled(
         _ current: Message, _ wanted: AutoscalingV1.Scale, _ operation: Operation
     ) async throws(APIError) -> Message {
         var object: Message = try scaled(current, wanted, operation)
-        await recordOwners(of: &object, OwnedWrite(old: current), operation)
+        var owned: Message = object
+        // A Scale has no field for 0 replicas, so Kubernetes records that the field is removed.
+        if wanted.spec.replicas == 0 {
+            if let path = operation.type.structure?.scale?.specReplicas {
+                if current.content.number(at: path) != 0 { owned.content.set(nil, at: path) }
+            } else if Self.scale(of: current).spec.replicas != 0 {
+                owned["spec"] = owned["spec"].map { Self.setting($0, "replicas", nil) }
+            }
+        }
+        await recordOwners(of: &owned, OwnedWrite(old: current), operation)
+        object.managedFields = owned.managedFields
         return object
     }
 
@@ -119,7 +129,7 @@ extension Registry {
         throw .invalid(GroupKind(group: "autoscaling", kind: "Scale"), scale.metadata.name, causes: errors.map(\.cause))
     }
 
-    private static func setting(_ value: Value, _ field: String, _ to: Value) -> Value {
+    private static func setting(_ value: Value, _ field: String, _ to: Value?) -> Value {
         guard case .message(var message) = value else { return value }
         message[field] = to
         return .message(message)

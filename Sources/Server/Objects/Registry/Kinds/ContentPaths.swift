@@ -17,11 +17,11 @@ extension ValueMap {
     }
 
     /// Sets a field, and creates missing maps in its path.
-    mutating func set(_ value: Value, at path: String) {
+    mutating func set(_ value: Value?, at path: String) {
         set(value, path.split(separator: ".").map(String.init)[...])
     }
 
-    private mutating func set(_ value: Value, _ names: ArraySlice<String>) {
+    private mutating func set(_ value: Value?, _ names: ArraySlice<String>) {
         guard let name = names.first else { return }
         guard names.count > 1 else {
             self[name] = value
