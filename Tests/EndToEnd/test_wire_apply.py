@@ -113,6 +113,17 @@ def test_a_conflict_names_its_manager_its_line_and_the_remedy(place):
     place.apply(deployment(), "--server-side", "--force-conflicts=true", f"-n{place.name}")
 
 
+def test_nobody_owns_replicas_that_are_scaled_to_zero(place):
+    text = json.dumps((one := yaml.safe_load(deployment())) | {"spec": one["spec"] | {"replicas": 2}})
+    place.apply(text, "--server-side")
+    place.kubectl("scale", "deployment/web", "--replicas=0")
+    assert place.kubectl.json("get", "deployment", "web")["spec"]["replicas"] == 0
+    assert "f:replicas" not in json.dumps(place.state("deployments"))
+    assert place.output(text, "--server-side") == "deployment.apps/web configured\n"
+    place.kubectl("scale", "deployment/web", "--replicas=1")
+    assert "conflict" in place.apply(text, "--server-side", status=1)
+
+
 def test_the_last_value_of_a_repeated_key_counts(place):
     for text in ("data: {a: b}\ndata: {c: d, c: e}", '"data": {"a": "b"}, "data": {"c": "d", "c": "e"}'):
         as_json = f'{{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {{"name": "settings"}}, {text}}}'

@@ -8,6 +8,7 @@ import yaml
 
 from applying import (  # noqa: F401
     Namespace,
+    definition,
     either_server,
     encoded,
     joined,
@@ -62,6 +63,145 @@ def test_histories_give_the_objects_and_owners_of_kubectl(kubeconfig, seed):
             namespace.kubectl(*edit)
 
 
+def version_with_merged_lists(chance):
+    """Each strategy of a patch: lists by key and by value, exclusive fields, a replaced map, and nulls."""
+
+    def some(**fields):
+        return {key: value for key, value in fields.items() if chance.random() < 0.6}
+
+    def few(items):
+        return chance.sample(list(items), chance.randint(0, len(items)))
+
+    def entries():
+        return some(**{key: chance.choice(["p", "<q&é>", None]) for key in "abc"})
+
+    def one(kind, version, **rest):
+        rare = some(annotations=entries(), finalizers=few(["a.io/a", "a.io/b", "a.io/c"]), creationTimestamp=None)
+        return {"apiVersion": version, "kind": kind, "metadata": {"name": "lists", **rare}, **rest}
+
+    def container(name):
+        values = [{"value": "1"}, {}, {"valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}]
+        variables = [{"name": key, **chance.choice(values)} for key in few("uvw")]
+        probe = chance.choice([{"httpGet": {"port": 80}}, {"tcpSocket": {"port": 80}}, None])
+        return {"name": name, "image": "web:1", **some(env=variables, readinessProbe=probe, args=few("xy"))}
+
+    sources = [{}, {"emptyDir": {}}, {"configMap": {"name": "c"}}, {"secret": {"secretName": "s"}}]
+    pod = some(
+        volumes=[{"name": name, **chance.choice(sources)} for name in few("xyz")],
+        tolerations=[{"key": key, "operator": "Exists"} for key in few("xy")],
+        imagePullSecrets=[{"name": name} for name in few("xy")],
+        nodeSelector=chance.choice([None, some(x="1", y="1")]),
+    )
+    pod["containers"] = [container(name) for name in few("abc") or "a"]
+    strategy = chance.choice([{}, {"type": "Recreate"}, {"rollingUpdate": {"maxSurge": 2}}])
+    spec = {"selector": {"matchLabels": {"app": "web"}}, **some(strategy=strategy, replicas=chance.choice([2, None]))}
+    spec["template"] = {"metadata": {"labels": {"app": "web"}}, "spec": pod}
+    budget = {"selector": {"matchLabels": some(x="1", y="1")}, **some(minAvailable=1)}
+    crew = chance.choice([None, [{"name": name} for name in few("xy")]])
+    return [
+        one("Deployment", "apps/v1", spec=spec),
+        one("Secret", "v1", **some(stringData=entries(), data=some(a="YQ==", d="ZA=="))),
+        one("ConfigMap", "v1", **some(data=entries())),
+        one("PodDisruptionBudget", "policy/v1", spec=budget),
+        one("Boat", "example.com/v1", **some(spec=some(sails=chance.choice([2, None]), crew=crew))),
+    ]
+
+
+@pytest.mark.parametrize("seed", seeds(range(3)))
+def test_histories_of_merged_lists_give_the_objects_and_owners_of_kubectl(kubeconfig, seed):
+    chance = random.Random(seed)
+    alone, mixed = pair(kubeconfig, f"lists-{seed}")
+    kinds = "deployments,secrets,configmaps,poddisruptionbudgets,boats"
+    sidecar = {"spec": {"template": {"spec": {"containers": [{"name": "side", "image": "side:1"}]}}}}
+    edits = [
+        ("patch", "deploy/lists", "-p", json.dumps(sidecar)),
+        ("patch", "configmap/lists", "-p", '{"metadata": {"finalizers": ["a.io/z"]}, "data": {"z": "1"}}'),
+        ("patch", "pdb/lists", "--type=merge", "-p", '{"spec": {"selector": {"matchLabels": {"z": "1"}}}}'),
+        ("set", "env", "deploy/lists", "z=1"),
+    ]
+    for step in range(6):
+        text = yaml.safe_dump_all(version_with_merged_lists(chance))
+        expected = alone.kubectl.run("apply", "-f", "-", stdin=text)
+        assert step or expected.returncode == 0, expected.stderr
+        mixed.apply(chance.choice([text, text, encoded(text)]), status=expected.returncode)
+        assert mixed.state(kinds) == alone.state(kinds), f"step {step}\n{text}"
+        edit = chance.choice(edits)
+        for namespace in (alone, mixed):
+            namespace.kubectl(*edit)
+
+
+def test_a_custom_kind_can_have_the_name_of_a_built_in_message(place):
+    place.apply(definition("Table"))
+    for sails in (2, 3):
+        place.apply(manifest("Table", "t", f"spec: {{sails: {sails}}}", "example.com/v1"))
+    assert place.kubectl.json("get", "tables.example.com", "t")["spec"] == {"sails": 3}
+
+
+def owners(place, name="settings"):
+    metadata = place.kubectl.json("get", "configmap", name, "--show-managed-fields")["metadata"]
+    return {f"{one['manager']} {one['operation']}" for one in metadata["managedFields"]}
+
+
+@pytest.mark.parametrize("flags", [(), ("--field-manager=pipeline",)], ids=len)
+def test_an_object_of_a_server_side_apply_stays_there(kubeconfig, flags):
+    place = Namespace(kubeconfig, f"stays-{len(flags)}")
+    place.apply(settings(a="1", b="1", c="1"), "--server-side", *flags)
+    before = owners(place)
+    assert place.output(settings(a="1", b="1", c="1"), *flags) == "configmap/settings unchanged\n"
+    assert '-   data.c: "1"' in place.output(settings(a="1", b="1"), *flags, command="diff", status=1)
+    said = place.output(encoded(joined(settings("first"), settings(a="1", b="1"), settings("last"))), *flags)
+    assert said.split()[1::2] == ["created", "configured", "created"]
+    assert place.data()["settings"] == {"a": "1", "b": "1"} and owners(place) == before
+    assert owners(place, "last") == {"pipeline Update" if flags else "kubectl-client-side-apply Update"}
+    place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"a": "2"}}')
+    assert "use --force-conflicts" in place.apply(settings(a="1"), *flags, status=1)
+    place.apply(settings(a="1"), "--server-side=false", *flags)
+    assert place.data()["settings"] == {"a": "1", "b": "1"}
+
+
+def test_an_object_that_outgrows_its_annotation_is_applied_on_the_server(place):
+    large = "x" * 300_000
+    assert "use --server-side" in place.apply(settings("new", a=large), "--server-side=false", status=1)
+    assert "--applyset" in place.apply(settings("new", a=large), "--prune", "-lnone!=x", status=1)
+    place.apply(settings(a="1", b="1"))
+    assert "data.b" in place.output(settings(a=large), command="diff", status=1)
+    text = joined(settings(a=large), settings("new", a=large))
+    assert place.output(text).split()[1::2] == ["configured", "created"]
+    assert place.output(text).split()[1::2] == ["unchanged", "unchanged"]
+    assert place.data() == dict.fromkeys(("settings", "new"), {"a": large})
+    place.apply(settings(b="2") + "immutable: true")
+    assert place.data()["settings"] == {"b": "2"}
+    place.apply(settings(a=large), "--force", "--server-side=false", status=1)
+    assert place.data()["settings"] == {"b": "2"}
+    place.apply(settings(a=large), "--force")
+    assert place.data()["settings"] == {"a": large}
+
+
+def test_a_named_manager_removes_no_fields_of_another_one_unasked(place):
+    place.apply(settings(a="1"))
+    assert "would remove the fields" in place.apply(settings(b="1"), "--field-manager=second", status=1)
+    place.apply(settings(a="1"), "--server-side")
+    place.apply(settings(b="1"), "--field-manager=second", "--server-side")
+    place.apply(settings(c="1"), "--field-manager=second")
+    assert place.data() == {"settings": {"a": "1", "c": "1"}}
+
+
+def test_an_object_of_a_server_side_apply_can_be_pruned_by_its_labels(place):
+    def labeled(name, data):
+        return manifest("ConfigMap", name, f"  labels: {{own: {place.name}}}\ndata: {data}")
+
+    prune = ("--prune", f"-lown={place.name}")
+    place.apply(joined(labeled("old", "{a: x, b: x}"), labeled("other", "{a: x}")), "--server-side")
+    for flag in ("--server-side", "--force-conflicts", "--force"):
+        assert "--prune" in place.apply(labeled("old", "{a: x}"), *prune, flag, status=1)
+    place.apply(labeled("old", "{a: x}"), *prune)
+    assert place.data() == {"old": {"a": "x"}, "other": {"a": "x"}}
+    # The namespace of -n is searched even if no object is in it.
+    role = manifest("ClusterRole", place.name, f"  labels: {{own: {place.name}}}", "rbac.authorization.k8s.io/v1")
+    assert "configmap/old pruned" in place.output(role, *prune)
+    assert list(place.data()) == ["other"]
+
+
 def test_edits_that_server_side_apply_rejects(kubeconfig):
     alone, mixed = pair(kubeconfig, "edits")
     twice = "env: [{name: A, value: '1'}, {name: B}, {name: A, value: '1'}]"
@@ -103,9 +243,6 @@ def test_a_rejection_has_its_line_and_no_data_of_a_secret(place):
     said = place.apply(secret + "imutable: true", status=1)
     assert "line 6: Secret: " in said and 'did you mean "immutable"?' in said and "hunter2" not in said
     assert "hunter2" not in place.apply(secret + "\nimmutable: 7", command="diff", status=2)
-    large = settings(a="x" * 300_000)
-    assert "use --server-side" in place.apply(large, status=1)
-    place.apply(large, "--server-side")
 
 
 def test_force_replaces_an_object_only_by_a_valid_one(kubeconfig):

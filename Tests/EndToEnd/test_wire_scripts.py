@@ -171,13 +171,27 @@ def test_names_objects_and_selectors(place, twin):
         assert own[0] == expected[0] and timeless(own) == timeless(expected)
 
 
+def test_jsonpath_prints_what_kubectl_prints(place, twin):
+    several = joined(labeled("a", "one"), deployment(), labeled("b", "two"))
+    for text, template in (
+        (deployment(), "name={.metadata.name} {.spec.replicas}{.absent} {.spec.selector}{'}'}"),
+        (several, "{.kind}: {.items[*].metadata.name}"),
+        (several, '{range .items[?(@.kind=="ConfigMap")]}{.metadata.labels.step}{"\\n"}{end}.'),
+    ):
+        assert judged(place, twin, "apply", text, "-o", f"jsonpath={template}")
+    for output in ("jsonpath={.a", "jsonpath={end}", "wide"):
+        place.apply(settings("unsent"), "-o", output, status=1)
+    assert "unsent" not in place.data()
+
+
 def test_a_user_who_may_only_patch_can_apply_but_not_compare(place):
     place.apply(settings(a="1"), "--server-side")
     place.kubectl("create", "role", "patcher", "--verb=patch", "--resource=configmaps")
     place.kubectl("create", "rolebinding", "patcher", "--role=patcher", "--user=pat")
     eventually(lambda: place.kubectl.run("auth", "can-i", "patch", "configmaps", "--as=pat").returncode == 0)
-    assert "forbidden" in place.apply(settings(a="2"), "--as=pat", status=1)
-    assert place.output(settings(a="2"), "--server-side", "--as", "pat") == "configmap/settings serverside-applied\n"
+    assert "forbidden" in place.apply(settings(a="2"), "--server-side=false", "--as=pat", status=1)
+    for flags in ((), SERVER_SIDE):
+        assert place.output(settings(a="2"), *flags, "--as", "pat") == "configmap/settings serverside-applied\n"
     assert "cannot read ConfigMap" in place.apply(
         settings(a="3"), "--server-side", "--as=pat", command="diff", status=2
     )
@@ -427,6 +441,16 @@ def test_delete_prints_and_exits_as_kubectl(place, twin):
     judged(place, twin, "delete", "")
     place.apply(text)
     assert place.output(encoded(text), command="delete").count(" deleted from ") == 4
+
+
+def test_deleting_again_accepts_the_objects_of_a_deleted_definition(place):
+    punt = manifest("Punt", "p", version="example.com/v1")
+    text = joined(definition("Punt"), punt)
+    place.apply(text)
+    assert place.output(text, command="delete").count(" deleted") == 2
+    assert place.output(text, "--ignore-not-found", command="delete") == ""
+    place.apply(text, command="delete", status=1)
+    assert "no matches for kind" in place.apply(punt, "--ignore-not-found", command="delete", status=1)
 
 
 def test_delete_passes_its_options_and_waits(place, twin):

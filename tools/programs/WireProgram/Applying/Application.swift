@@ -51,10 +51,13 @@ struct Application {
             settings.returnsObjects = true
         }
         let serverSide = ApplyWriter(cluster: placed.cluster, settings: settings)
+        var rule: ApplyRule = flags.rule
+        // A client-side dry run compares the files, and sends nothing.
+        if settings.dryRun == .client { rule.mayUseServer = false }
         var clientSide = ClientSideWriter(
-            cluster: placed.cluster, settings: settings, replacement: replacement, unusedReads: current)
-        // A client-side dry run that prints objects prints those of the files.
-        let isClientSide: Bool = !flags.isServerSide && (compares || settings.dryRun != .client)
+            writer: serverSide, rule: rule, replacement: replacement, unusedReads: current)
+        // If it prints objects, it prints those of the files.
+        let isClientSide: Bool = !flags.isServerSide && !settings.isAtomic && (compares || settings.dryRun != .client)
         await submission.send { writes, receive in
             func finish(_ outcomes: [WriteOutcome]) { receive(outcomes.map { revise($0, manifests[$0.id]) }) }
             if isClientSide {
@@ -63,6 +66,9 @@ struct Application {
                 try await serverSide.write(writes, receive: finish)
             }
         }
+        for index in clientSide.removedIDs.subtracting(submission.accepted.map(\.index)) {
+            submission.warn(["--force has deleted \"\(manifests[index].identity.name)\""], about: index)
+        }
         self.submission = submission
         self.applySet = applySet
         for (index, outcome) in submission.accepted {
@@ -70,7 +76,7 @@ struct Application {
             objects.append(
                 AppliedObject(
                     manifest: manifests[index], before: current[key], after: outcome,
-                    manager: isClientSide ? nil : settings.fieldManager))
+                    manager: isClientSide && !clientSide.serverSideIDs.contains(index) ? nil : settings.fieldManager))
             if !settings.isDryRun { current[key] = outcome }
         }
     }

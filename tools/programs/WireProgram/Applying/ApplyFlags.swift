@@ -24,11 +24,21 @@ struct ApplyFlags: ParsableArguments {
     @Option(
         defaultAsFlag: true, parsing: .next,
         help: ArgumentHelp(
-            "Apply on the server, which rejects a change to a field of another manager.", valueName: "bool"))
+            "Apply on the server, which rejects a change to a field of another manager. (default: only objects "
+                + "above 256 KiB, and those that were applied that way before)", valueName: "bool"))
     var serverSide: Bool? = nil
 
     var isServerSide: Bool { serverSide ?? forceConflicts }
-    var prunedKinds: [ObjectIdentity] { pruneAllowlist.compactMap(Pruning.kind) }
+    var prunesByAnnotation: Bool { prune && applyset.isEmpty }
+    var prunedKinds: [ObjectIdentity] {
+        pruneAllowlist.isEmpty ? Pruning.usualKinds : pruneAllowlist.compactMap(Pruning.kind)
+    }
+
+    var rule: ApplyRule {
+        ApplyRule(
+            manager: fieldManager.flatMap { $0.isEmpty ? nil : $0 }, mayUseServer: serverSide != false,
+            prunedKinds: prunesByAnnotation ? Set(prunedKinds.map(\.qualifiedKind)) : [])
+    }
 
     func validate() throws {
         if serverSide == false, forceConflicts { throw ValidationError("--force-conflicts needs --server-side") }
@@ -45,9 +55,8 @@ struct ApplyFlags: ParsableArguments {
     }
 
     func settings(for objects: PlacedObjects, dryRun: DryRun) -> WriteSettings {
-        let usual: String = isServerSide ? FieldTakeover.kubectl : ClientSideWriter.manager
-        return WriteSettings(
+        WriteSettings(
             namespace: objects.namespace, action: .apply(force: forceConflicts), dryRun: dryRun,
-            fieldManager: fieldManager.flatMap { $0.isEmpty ? nil : $0 } ?? usual)
+            fieldManager: rule.serverManager)
     }
 }

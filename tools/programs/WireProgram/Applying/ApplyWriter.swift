@@ -14,7 +14,7 @@ struct ApplyWriter {
 
     private var takeover: FieldTakeover { FieldTakeover(manager: settings.fieldManager) }
 
-    /// As ``Cluster/write(_:_:receive:)``.
+    /// As ``Cluster/write(_:_:receive:)``. Creates and patches among the writes are sent as they are.
     func write(_ writes: [Cluster.Write], receive: ([WriteOutcome]) -> Void) async throws {
         let byID = Dictionary(uniqueKeysWithValues: writes.map { ($0.id, $0) })
         var firstOutcomes: [Int: WriteOutcome] = [:]
@@ -36,7 +36,7 @@ struct ApplyWriter {
             try await cluster.write(exchange(&applies, with: []), settings) { outcomes in
                 for var outcome in outcomes {
                     guard let write = byID[outcome.id] else { continue }
-                    if !takenOver.contains(write.id),
+                    if case .apply = write.action, !takenOver.contains(write.id),
                         let patch = settings.isDryRun ? preview(outcome, of: write.manifest) : patch(after: &outcome)
                     {
                         firstOutcomes[write.id] = outcome

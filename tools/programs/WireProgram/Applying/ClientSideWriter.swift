@@ -5,55 +5,62 @@ import Manifests
 import OfflineValidation
 import Wire
 
-/// Applies objects as kubectl does without `--server-side`: it creates or patches each, and records its file in an annotation.
+/// Applies objects without `--server-side`: it reads each, and sends what an ``ApplyRule`` decides.
 struct ClientSideWriter {
     private enum Step {
         case send(Cluster.Write)
         case done(WriteOutcome)
     }
 
-    static let manager: String = "kubectl-client-side-apply"
     /// Another client can create, change or delete an object between its read and its write.
     private static let roundsMax: Int = 5
 
-    let cluster: Cluster
-    let settings: WriteSettings
+    /// Sends the writes, and completes those that the rule leaves to the server.
+    let writer: ApplyWriter
+    let rule: ApplyRule
     /// How an object is deleted if a patch cannot change it; nil without `--force`.
     let replacement: DeletionFlags?
     /// Objects that are already read, by their keys. Each serves one attempt.
     var unusedReads: [[String]: WriteOutcome]
+    /// The objects whose last write was a server-side apply.
+    var serverSideIDs: Set<Int> = []
+    /// The objects that `--force` has deleted.
+    var removedIDs: Set<Int> = []
+
+    private var cluster: Cluster { writer.cluster }
+    private var settings: WriteSettings { writer.settings }
 
     /// As ``Cluster/write(_:_:receive:)``.
     mutating func write(_ writes: [Cluster.Write], receive: ([WriteOutcome]) -> Void) async throws {
         var waiting: [Cluster.Write] = writes
         for round in 1...Self.roundsMax where !waiting.isEmpty {
             var sent: [Cluster.Write] = []
-            var held: [WriteOutcome] = []
-            for step in try await steps(for: waiting) {
-                switch step {
-                case .send(let write): sent.append(write)
-                case .done(let outcome): held.append(outcome)
+            var existing: Set<Int> = []
+            let reads: [WriteOutcome] = try await self.reads(for: waiting)
+            for (write, read) in zip(waiting, reads) {
+                serverSideIDs.remove(write.id)
+                if read.isSuccess { existing.insert(write.id) }
+                switch try step(for: write, after: read) {
+                case .done(let outcome): receive([outcome])
+                case .send(let next):
+                    sent.append(next)
+                    if case .apply = next.action { serverSideIDs.insert(write.id) }
                 }
             }
+            guard !sent.isEmpty else { return }
             var outdated: Set<Int> = []
             var invalid: [Int: WriteOutcome] = [:]
-            let mayReplace: Bool = replacement != nil && round < Self.roundsMax
-            let isAtomic: Bool = settings.isAtomic
-            if !isAtomic { receive(exchange(&held, with: [])) }
-            if !sent.isEmpty, held.allSatisfy(\.isSuccess) {
-                let patched: Set<Int> = Set(sent.filter { $0.action != .create }.map(\.id))
-                try await cluster.write(sent, settings) { outcomes in
-                    for outcome in outcomes.map(Self.explained) {
-                        let isGone: Bool = outcome.isMissing && patched.contains(outcome.id)
-                        if round < Self.roundsMax, outcome.code == 409 || isGone {
-                            outdated.insert(outcome.id)
-                        } else if mayReplace, outcome.code == 422, patched.contains(outcome.id) {
-                            invalid[outcome.id] = outcome
-                        } else if isAtomic {
-                            held.append(outcome)
-                        } else {
-                            receive([outcome])
-                        }
+            let mayRepeat: Bool = round < Self.roundsMax
+            let mayReplace: Bool = mayRepeat && replacement != nil
+            try await writer.write(sent) { outcomes in
+                for outcome in outcomes.map(Self.explained) {
+                    let isGone: Bool = outcome.isMissing && existing.contains(outcome.id)
+                    if mayRepeat, outcome.code == 409 && outcome.conflicts.isEmpty || isGone {
+                        outdated.insert(outcome.id)
+                    } else if mayReplace, outcome.code == 422, existing.contains(outcome.id) {
+                        invalid[outcome.id] = outcome
+                    } else {
+                        receive([outcome])
                     }
                 }
             }
@@ -62,16 +69,11 @@ struct ClientSideWriter {
                 if let outcome = try await remove(write, after: rejection, replacement) {
                     receive([outcome])
                 } else {
+                    removedIDs.insert(write.id)
                     outdated.insert(write.id)
                 }
             }
-            if !isAtomic {
-                waiting = waiting.filter { outdated.contains($0.id) }
-            } else if outdated.isEmpty {
-                let failures = Dictionary(held.filter { !$0.isSuccess }.map { ($0.id, $0) }) { $1 }
-                return receive(
-                    failures.isEmpty ? held : writes.map { failures[$0.id] ?? WriteOutcome(id: $0.id, code: 424) })
-            }
+            waiting = waiting.filter { outdated.contains($0.id) }
         }
     }
 
@@ -81,8 +83,9 @@ struct ClientSideWriter {
     private func remove(_ write: Cluster.Write, after rejection: WriteOutcome, _ flags: DeletionFlags) async throws
         -> WriteOutcome?
     {
-        let wanted: ValueMap? = Self.annotated(try write.manifest.tree())
-        guard case .send(let create) = step(for: write, wanted, WriteOutcome(code: 404)) else { return rejection }
+        guard case .send(let next) = try step(for: write, after: WriteOutcome(code: 404)) else { return rejection }
+        let create = Cluster.Write(
+            id: write.id, manifest: next.manifest.removingMetadata("resourceVersion"), action: .create)
         var trial: WriteSettings = settings
         trial.dryRun = .server
         var check = WriteOutcome()
@@ -107,67 +110,41 @@ struct ClientSideWriter {
         return nil
     }
 
-    private mutating func steps(for writes: [Cluster.Write]) async throws -> [Step] {
-        let unread: [Manifest] = writes.map(\.manifest).filter { unusedReads[$0.identity.key] == nil }
+    private mutating func reads(for writes: [Cluster.Write]) async throws -> [WriteOutcome] {
+        var reads: [WriteOutcome?] = writes.map { unusedReads.removeValue(forKey: $0.manifest.identity.key) }
+        let unread: [Int] = reads.indices.filter { reads[$0] == nil }
         do {
-            for (manifest, read) in zip(unread, unread.isEmpty ? [] : try await cluster.current(unread)) {
-                unusedReads[manifest.identity.key] = read
+            let manifests: [Manifest] = unread.map { writes[$0].manifest }
+            for (index, read) in zip(unread, unread.isEmpty ? [] : try await cluster.current(manifests)) {
+                reads[index] = read
             }
         } catch let failure as CommandError where failure.status == .unavailable {
             throw LostConnection(failure: failure, sentIDs: [])
         }
-        defer { for write in writes { unusedReads[write.manifest.identity.key] = nil } }
-        var steps: [Step] = []
-        for write in writes {
-            let key: [String] = write.manifest.identity.key
-            guard var read = unusedReads[key] else { preconditionFailure("each object is read") }
-            read.id = write.id
-            let wanted: ValueMap? = Self.annotated(try write.manifest.tree())
-            steps.append(step(for: write, wanted, read))
-            // An atomic batch can have a later version of the object.
-            guard settings.isAtomic, let wanted else { continue }
-            unusedReads[key] = WriteOutcome(code: 200, object: Value.map(wanted).json)
-        }
-        return steps
+        return reads.compactMap { $0 }
     }
 
-    private func step(for write: Cluster.Write, _ wanted: ValueMap?, _ read: WriteOutcome) -> Step {
-        func failure(_ message: String) -> Step { .done(WriteOutcome(id: write.id, code: 400, message: message)) }
-        func sending(_ manifest: Manifest, _ action: Cluster.Write.Action) -> Step {
-            .send(Cluster.Write(id: write.id, manifest: manifest, action: action, mayOverlap: write.mayOverlap))
-        }
-        guard var wanted else { return failure("metadata.annotations must be a map") }
-        guard read.code != 404 else {
+    private func step(for write: Cluster.Write, after read: WriteOutcome) throws -> Step {
+        func sending(_ json: [UInt8], _ action: Cluster.Write.Action, as manager: String?) -> Step {
             var manifest: Manifest = write.manifest
-            wanted[at: "metadata", "resourceVersion"] = nil
-            manifest.bytes = Value.map(wanted).json
-            return sending(manifest, .create)
+            manifest.bytes = json
+            return .send(
+                Cluster.Write(
+                    id: write.id, manifest: manifest, action: action, mayOverlap: write.mayOverlap,
+                    fieldManager: manager))
         }
-        guard read.isSuccess else {
+        switch try rule.step(for: write.manifest, after: read) {
+        case .create(let json): return sending(json, .create, as: rule.clientManager)
+        case .patch(let patch): return sending(write.manifest.bytes, .patch(patch), as: rule.clientManager)
+        case .applyOnServer(let json): return sending(json, .apply(force: false), as: nil)
+        case .reject(let message): return .done(WriteOutcome(id: write.id, code: 400, message: message))
+        case .keep:
             var outcome: WriteOutcome = read
+            outcome.id = write.id
             outcome.isUnknown = false
             if [429, 503, 504].contains(read.code) { outcome.retryAfterSeconds = 1 }
-            return .done(outcome)
+            return .done(Self.explained(outcome))
         }
-        guard let current = read.object.jsonObject else { return failure("the stored object cannot be read") }
-        let record: String = current.text("metadata", "annotations", FieldTakeover.annotation)
-        guard let last = record.isEmpty ? ValueMap() : Array(record.utf8).jsonObject else {
-            return failure("its annotation \(FieldTakeover.annotation) is not JSON: remove it")
-        }
-        let patch: Patch? = ThreeWayPatch(for: write.manifest.identity).patch(from: last, to: wanted, of: current)
-        return patch.map { sending(write.manifest, .patch($0)) } ?? .done(Self.explained(read))
-    }
-
-    /// Returns the object with a copy of itself in the annotation, or nil if its annotations are not a map.
-    private static func annotated(_ given: ValueMap) -> ValueMap? {
-        let value: Value = given[at: "metadata", "annotations"] ?? .null
-        guard var annotations = value == .null ? ValueMap() : value.asMap else { return nil }
-        var object: ValueMap = given
-        annotations[FieldTakeover.annotation] = nil
-        object[at: "metadata", "annotations"] = .map(annotations)
-        annotations[FieldTakeover.annotation] = .string(String(decoding: Value.map(object).json, as: UTF8.self) + "\n")
-        object[at: "metadata", "annotations"] = .map(annotations)
-        return object
     }
 
     private static func explained(_ given: WriteOutcome) -> WriteOutcome {
@@ -176,7 +153,7 @@ struct ClientSideWriter {
             outcome.warnings.append("\"\(outcome.metadata.text("name"))\" is being deleted")
         }
         if outcome.causes.contains(where: { $0.field == "metadata.annotations" && $0.reason == "FieldValueTooLong" }) {
-            outcome.message += " (use --server-side, which keeps no copy of the file there)"
+            outcome.message += " (use --server-side, which keeps no copy of the file there, and prune with --applyset)"
         }
         // A patch that cannot be decoded is quoted with the whole object, which may be a Secret.
         guard let cause = outcome.causes.first(where: { $0.field == "patch" }) else { return outcome }

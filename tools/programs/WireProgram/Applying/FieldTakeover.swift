@@ -93,19 +93,23 @@ struct FieldTakeover {
         return json.jsonObject?.entries.allSatisfy { item.asMap?[$0.key] == $0.value } == true
     }
 
+    static func clientSideManagers(_ metadata: ValueMap) -> Set<String> {
+        Set(metadata.maps("managedFields").filter { !$0.isApply && ownsAnnotation($0) }.map { $0.text("manager") })
+            // `submit` has only copied the annotation, along with fields that no manifest has.
+            .subtracting([Cluster.userAgent])
+    }
+
     /// Returns the managed fields of client-side apply, and the others.
     private static func divided(_ metadata: ValueMap) -> (former: [ValueMap], others: [ValueMap]) {
         let entries: [ValueMap] = metadata.maps("managedFields")
-        let clientSide = Set(entries.filter { !$0.isApply && ownsAnnotation($0) }.map { $0.text("manager") })
-            // `submit` has only copied the annotation, along with fields that no manifest has.
-            .subtracting([Cluster.userAgent])
+        let clientSide: Set<String> = clientSideManagers(metadata)
         func isFormer(_ entry: ValueMap) -> Bool {
             !entry.isApply && entry.text("subresource").isEmpty && clientSide.contains(entry.text("manager"))
         }
         return (entries.filter(isFormer), entries.filter { !isFormer($0) })
     }
 
-    private static func ownsAnnotation(_ entry: ValueMap) -> Bool {
+    static func ownsAnnotation(_ entry: ValueMap) -> Bool {
         entry[at: "fieldsV1", "f:metadata", "f:annotations", "f:\(annotation)"] != nil
     }
 }

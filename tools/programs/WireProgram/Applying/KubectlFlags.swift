@@ -35,7 +35,7 @@ enum KubectlFlags {
     /// Nil for a flag that needs no translation.
     private static func treatment(of name: String, in command: String) -> Treatment? {
         let onlyFiles: String = "it selects objects in the cluster, not in files: use kubectl delete"
-        let noTemplates: String = "there are no output templates: use -o json"
+        let noTemplates: String = "only -o jsonpath=TEMPLATE takes a template, and it accepts missing keys"
         return switch (name, command) {
         case ("filename", _), ("kustomize", _), ("selector", _), ("output", _), ("field-manager", _), ("applyset", _),
             ("timeout", _), ("prune-allowlist", _), ("grace-period", _):

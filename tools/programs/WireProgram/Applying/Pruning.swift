@@ -10,7 +10,7 @@ import Wire
 /// Finds the objects that `--prune` deletes.
 enum Pruning {
     /// The kinds that kubectl prunes without an ApplySet, unless `--prune-allowlist` names others.
-    private static let usualKinds: [ObjectIdentity] = [
+    static let usualKinds: [ObjectIdentity] = [
         (
             "v1",
             ["ConfigMap", "Endpoints", "PersistentVolumeClaim", "Pod", "ReplicationController", "Secret", "Service"]
@@ -28,15 +28,13 @@ enum Pruning {
         return ObjectIdentity(apiVersion: isCore ? parts[1] : "\(parts[0])/\(parts[1])", kind: parts[2])
     }
 
-    /// Returns what a client-side apply has written, in the namespaces of the applied objects and outside of namespaces.
-    ///
-    /// - Parameter kinds: Empty for the usual ones.
+    /// Returns what a client-side apply has written, in the namespaces of the command and outside of namespaces.
     static func candidates(of kinds: [ObjectIdentity], matching selector: String, near applied: PlacedObjects)
         async throws -> [ValueMap]
     {
-        let kinds: [ObjectIdentity] = kinds.isEmpty ? usualKinds : kinds
         let cluster: Cluster = applied.cluster
-        let namespaces: [String] = Set(applied.manifests.map(\.identity.namespace)).subtracting([""]).sorted()
+        let named: [String] = applied.isNamespaceNamed ? [applied.namespace] : []
+        let namespaces: [String] = Set(named + applied.manifests.map(\.identity.namespace)).subtracting([""]).sorted()
         let found = try await cluster.resources(ofKinds: Set(kinds))
         var lists: [(APIResource, String)] = []
         for resource in try kinds.compactMap({ try found[$0]?.get() }) {

@@ -11,8 +11,9 @@ struct ThreeWayPatch {
     private let root: MessageType?
 
     init(for identity: ObjectIdentity) {
-        // On other servers, Martlet's kinds are custom ones.
-        root = identity.group.hasSuffix(".martlet.dev") ? nil : Schema.kind(identity.apiVersion, identity.kind)
+        // On other servers, Martlet's kinds are custom ones. A custom kind can also have a name such as Table or Status.
+        let isCustom: Bool = identity.isCustom || identity.group.hasSuffix(".martlet.dev")
+        root = isCustom ? nil : Schema.kind(identity.apiVersion, identity.kind)
     }
 
     /// Returns nil if there is nothing to change.

@@ -13,7 +13,9 @@ import Wire
 enum BulkMessages {
     private static let unknownEffect: UInt64 = 3
 
-    /// - Parameter resources: The resource of each patch and delete, by its ID.
+    /// - Parameters:
+    ///   - writes: All have the same field manager.
+    ///   - resources: The resource of each patch and delete, by its ID.
     static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings, resources: [Int: String])
         -> [UInt8]
     {
@@ -60,7 +62,7 @@ enum BulkMessages {
         batch.addMessage(3) { $0.add(3, settings.namespace) }
         batch.add(6, settings.isAtomic)
         batch.add(7, writes.contains { !$0.mayOverlap })
-        batch.add(8, settings.fieldManager)
+        batch.add(8, writes.first?.fieldManager ?? settings.fieldManager)
         batch.add(9, settings.fieldValidation.parameter)
         batch.add(10, settings.isDryRun)
         batch.add(11, settings.runID)

@@ -116,6 +116,8 @@ extension Cluster {
         var isDoubtful: Bool = false
         /// Whether it may overlap with the previous write, if that is of the same kind.
         var mayOverlap: Bool = true
+        /// Nil for that of the settings.
+        var fieldManager: String?
     }
 
     /// Leaves room in a message for the other fields of a batch.
@@ -200,7 +202,7 @@ extension Cluster {
         let manifest: Manifest = write.manifest
         let path: String = resource.path(
             namespace: settings.namespace(of: manifest), name: write.action == .create ? nil : manifest.identity.name)
-        var query = "fieldManager=\(PercentEncoding.encode(settings.fieldManager))"
+        var query = "fieldManager=\(PercentEncoding.encode(write.fieldManager ?? settings.fieldManager))"
         query += "&fieldValidation=\(settings.fieldValidation.parameter)"
         if write.action == .apply(force: true) { query += "&force=true" }
         if settings.isDryRun { query += "&dryRun=All" }
@@ -358,7 +360,8 @@ extension Cluster {
         var bytes = 0
         for write in writes {
             bytes += write.manifest.bytes.count
-            if batches.last?.count ?? batchObjectsMax == batchObjectsMax || bytes > batchBytesMax || !write.mayOverlap {
+            let isFull: Bool = batches.last?.count ?? batchObjectsMax == batchObjectsMax || bytes > batchBytesMax
+            if isFull || !write.mayOverlap || (batches.last?.last?.fieldManager ?? "") != (write.fieldManager ?? "") {
                 batches.append([])
                 bytes = write.manifest.bytes.count
             }

@@ -35,9 +35,13 @@ struct Apply: AsyncParsableCommand {
             "With server, the server checks the objects and stores nothing. With client, they are not sent.",
             valueName: "mode"))
     var dryRun: DryRun? = nil
-    @Flag(help: "Apply all objects, or none if one is rejected. Needs Martlet's bulk service.")
+    @Flag(help: "Apply all objects on the server, or none if one is rejected. Needs Martlet's bulk service.")
     var atomic: Bool = false
-    @Option(name: .shortAndLong, help: ArgumentHelp("Print the names or the stored objects.", valueName: "format"))
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Print the names or the stored objects: name, json, yaml or jsonpath=TEMPLATE.", valueName: "format"),
+        transform: { try ResultFormat($0) })
     var output: ResultFormat?
     @Flag(help: "Keep metadata.managedFields in the printed objects.")
     var showManagedFields: Bool = false
@@ -58,6 +62,11 @@ struct Apply: AsyncParsableCommand {
         if force, atomic || flags.isServerSide {
             throw ValidationError("--force does not work with --server-side, --force-conflicts or --atomic")
         }
+        if force, flags.prune { throw ValidationError("--force does not work with --prune: remove one of them") }
+        if flags.prunesByAnnotation, flags.isServerSide {
+            throw ValidationError("--prune finds the objects of a server-side apply only with --applyset")
+        }
+        if atomic, flags.serverSide == false { throw ValidationError("--atomic needs --server-side") }
         if atomic, flags.prune {
             throw ValidationError("--prune is not a part of an --atomic batch: remove one of them")
         }
@@ -81,7 +90,7 @@ struct Apply: AsyncParsableCommand {
         var settings: WriteSettings = flags.settings(for: objects, dryRun: dryRun ?? DryRun.none)
         settings.isAtomic = atomic
         settings.fieldValidation = fieldValidation ?? .strict
-        settings.returnsObjects = format.textFormat != nil
+        settings.returnsObjects = format.hasObjects
         let compares: Bool = format == .lines && !isQuiet
         let application = try await Application(
             of: record ? recorded(objects) : objects, flags, settings, compares: compares,

@@ -1,3 +1,4 @@
+import APIErrors
 import ArgumentParser
 import Manifests
 import Posix
@@ -62,6 +63,21 @@ struct Delete: AsyncParsableCommand {
         }
     }
 
+    /// Returns the kinds whose CRDs are in the files but not in the cluster, so that they have no objects. Any other unknown
+    /// kind may be misspelled.
+    private static func kindsWithoutDefinition(_ placed: PlacedObjects) async throws -> Set<ObjectIdentity> {
+        let unknown: Set<ObjectIdentity> = Set(
+            try await placed.cluster.resources(of: placed.manifests).compactMap { kind, result in
+                if case .failure(let error) = result, error.isNotFound { kind } else { nil }
+            })
+        guard !unknown.isEmpty else { return [] }
+        let definitions: [Manifest] = placed.manifests.filter {
+            !$0.identity.name.isEmpty && !unknown.isDisjoint(with: $0.definition?.served ?? [])
+        }
+        let reads: [WriteOutcome] = try await placed.cluster.current(definitions)
+        return unknown.intersection(zip(definitions, reads).flatMap { $1.isMissing ? $0.definition?.served ?? [] : [] })
+    }
+
     private func delete(_ placed: PlacedObjects) async throws {
         guard !placed.manifests.isEmpty else {
             return try OutputFile.write(Array("No resources found\n".utf8), to: "-")
@@ -70,7 +86,18 @@ struct Delete: AsyncParsableCommand {
         let settings = WriteSettings(
             namespace: placed.namespace, action: .delete(deletion), dryRun: dryRun ?? DryRun.none)
         var submission: Submission = placed.submission(settings)
-        await submission.send { try await placed.cluster.write($0, settings, receive: $1) }
+        let absent: Set<ObjectIdentity> = deletion.ignoresMissing ? try await Self.kindsWithoutDefinition(placed) : []
+        await submission.send { writes, receive in
+            var sent: [Cluster.Write] = []
+            for write in writes {
+                if absent.contains(write.manifest.identity.ofKind) {
+                    receive([WriteOutcome(id: write.id, code: 404)])
+                } else {
+                    sent.append(write)
+                }
+            }
+            if !sent.isEmpty { try await placed.cluster.write(sent, settings, receive: receive) }
+        }
         let verb: String = force ? "force deleted" : "deleted"
         try (output.isEmpty ? ResultFormat.lines : .name).write(
             lines: submission.accepted.map { accepted in
