@@ -40,7 +40,8 @@ class Step(NamedTuple):
 
 def has_large_object(path: Path, wire: Path) -> bool:
     text = subprocess.run([wire, "decode", "--json", "-f", path], check=True, capture_output=True, text=True).stdout
-    objects = (json.loads(line) for line in text.splitlines())
+    # Each object is indented, and ends with a brace in the first column.
+    objects = json.loads("[" + text.replace("\n}\n{", "},{") + "]")
     return any(len(json.dumps(one, separators=(",", ":"))) > ANNOTATION_BYTES_MAX for one in objects)
 
 
