@@ -41,7 +41,8 @@ class Step(NamedTuple):
 def has_large_object(path: Path, wire: Path) -> bool:
     text = subprocess.run([wire, "decode", "--json", "-f", path], check=True, capture_output=True, text=True).stdout
     # Each object is indented, and ends with a brace in the first column.
-    objects = json.loads("[" + text.replace("\n}\n{", "},{") + "]")
+    documents = json.loads("[" + text.replace("\n}\n{", "},{") + "]")
+    objects = [one for document in documents for one in document.get("items", [document])]
     return any(len(json.dumps(one, separators=(",", ":"))) > ANNOTATION_BYTES_MAX for one in objects)
 
 

@@ -30,24 +30,22 @@ struct ApplyRule {
     var serverManager: String { manager ?? FieldTakeover.kubectl }
 
     func step(for manifest: Manifest, after read: WriteOutcome) throws -> Step {
-        let given: ValueMap = try manifest.tree()
-        guard let (recorded, record) = Self.record(of: given) else {
+        let needsRecord: Bool = prunedKinds.contains(manifest.identity.qualifiedKind)
+        let mayOmitRecord: Bool = mayUseServer && !needsRecord
+        let staysOnServer: Bool = mayUseServer && isAppliedOnServer(read.metadata)
+        if mayOmitRecord, staysOnServer || read.code == 403 { return .applyOnServer(manifest.bytes) }
+        guard let (recorded, record) = Self.record(of: try manifest.tree()) else {
             return .reject("metadata.annotations must be a map")
         }
         var wanted: ValueMap = recorded
         wanted[at: "metadata", "annotations", FieldTakeover.annotation] = .string(record)
-        let needsRecord: Bool = prunedKinds.contains(manifest.identity.qualifiedKind)
-        if mayUseServer, !needsRecord, read.code == 403 || !Self.fits(wanted, over: read.metadata) {
-            return .applyOnServer(manifest.bytes)
-        }
+        if mayOmitRecord, !Self.fits(wanted, over: read.metadata) { return .applyOnServer(manifest.bytes) }
         guard read.code != 404 else {
             wanted[at: "metadata", "resourceVersion"] = nil
             return .create(Self.withoutNulls(.map(wanted)).json)
         }
         guard read.isSuccess else { return .keep }
-        if mayUseServer, isAppliedOnServer(read.metadata) {
-            return .applyOnServer(needsRecord ? Value.map(wanted).json : manifest.bytes)
-        }
+        if staysOnServer { return .applyOnServer(Value.map(wanted).json) }
         guard let current = read.object.jsonObject else { return .reject("the stored object cannot be read") }
         let stored: String = read.metadata.text("annotations", FieldTakeover.annotation)
         let isSameFile: Bool = Value.string(stored) == .string(record)
