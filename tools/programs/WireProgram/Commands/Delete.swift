@@ -1,3 +1,4 @@
+import APIClient
 import APIErrors
 import ArgumentParser
 import Manifests
@@ -66,16 +67,17 @@ struct Delete: AsyncParsableCommand {
     /// Returns the kinds whose CRDs are in the files but not in the cluster, so that they have no objects. Any other unknown
     /// kind may be misspelled.
     private static func kindsWithoutDefinition(_ placed: PlacedObjects) async throws -> Set<ObjectIdentity> {
-        let unknown: Set<ObjectIdentity> = Set(
-            try await placed.cluster.resources(of: placed.manifests).compactMap { kind, result in
-                if case .failure(let error) = result, error.isNotFound { kind } else { nil }
-            })
+        var unknown: Set<ObjectIdentity> = []
+        for case (let kind, .failure(let error)) in try await placed.cluster.resources(of: placed.manifests) {
+            if error.isNotFound { unknown.insert(kind) }
+        }
         guard !unknown.isEmpty else { return [] }
         let definitions: [Manifest] = placed.manifests.filter {
             !$0.identity.name.isEmpty && !unknown.isDisjoint(with: $0.definition?.served ?? [])
         }
         let reads: [WriteOutcome] = try await placed.cluster.current(definitions)
-        return unknown.intersection(zip(definitions, reads).flatMap { $1.isMissing ? $0.definition?.served ?? [] : [] })
+        let deleted: [Manifest] = zip(definitions, reads).filter { $0.1.isMissing }.map(\.0)
+        return unknown.intersection(deleted.flatMap { $0.definition?.served ?? [] })
     }
 
     private func delete(_ placed: PlacedObjects) async throws {
