@@ -83,21 +83,21 @@ def version_with_merged_lists(chance):
         values = [{"value": "1"}, {}, {"valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}]
         variables = [{"name": key, **chance.choice(values)} for key in few("uvw")]
         probe = chance.choice([{"httpGet": {"port": 80}}, {"tcpSocket": {"port": 80}}, None])
-        return {"name": name, "image": "web:1", **some(env=variables, readinessProbe=probe, args=few("xy"))}
+        return {"name": name, "image": "web:1", **some(env=variables, readinessProbe=probe, args=few("xm"))}
 
     sources = [{}, {"emptyDir": {}}, {"configMap": {"name": "c"}}, {"secret": {"secretName": "s"}}]
     pod = some(
-        volumes=[{"name": name, **chance.choice(sources)} for name in few("xyz")],
-        tolerations=[{"key": key, "operator": "Exists"} for key in few("xy")],
-        imagePullSecrets=[{"name": name} for name in few("xy")],
-        nodeSelector=chance.choice([None, some(x="1", y="1")]),
+        volumes=[{"name": name, **chance.choice(sources)} for name in few("xmz")],
+        tolerations=[{"key": key, "operator": "Exists"} for key in few("xm")],
+        imagePullSecrets=[{"name": name} for name in few("xm")],
+        nodeSelector=chance.choice([None, some(x="1", m="1")]),
     )
     pod["containers"] = [container(name) for name in few("abc") or "a"]
     strategy = chance.choice([{}, {"type": "Recreate"}, {"rollingUpdate": {"maxSurge": 2}}])
     spec = {"selector": {"matchLabels": {"app": "web"}}, **some(strategy=strategy, replicas=chance.choice([2, None]))}
     spec["template"] = {"metadata": {"labels": {"app": "web"}}, "spec": pod}
-    budget = {"selector": {"matchLabels": some(x="1", y="1")}, **some(minAvailable=1)}
-    crew = chance.choice([None, [{"name": name} for name in few("xy")]])
+    budget = {"selector": {"matchLabels": some(x="1", m="1")}, **some(minAvailable=1)}
+    crew = chance.choice([None, [{"name": name} for name in few("xm")]])
     return [
         one("Deployment", "apps/v1", spec=spec),
         one("Secret", "v1", **some(stringData=entries(), data=some(a="YQ==", d="ZA=="))),

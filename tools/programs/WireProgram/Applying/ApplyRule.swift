@@ -78,6 +78,8 @@ struct ApplyRule {
         let value: Value = given[at: "metadata", "annotations"] ?? .null
         guard var annotations = value == .null ? ValueMap() : value.asMap else { return nil }
         var object: ValueMap = given
+        // kubectl reads the annotations as strings.
+        for entry in annotations.entries where entry.value == .null { annotations[entry.key] = .string("") }
         annotations[FieldTakeover.annotation] = nil
         object[at: "metadata", "annotations"] = .map(annotations)
         return (object, String(decoding: Value.map(object).json + [UInt8(ascii: "\n")], as: UTF8.self))
