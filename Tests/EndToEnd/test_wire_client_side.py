@@ -142,9 +142,18 @@ def owners(place, name="settings"):
     return {f"{one['manager']} {one['operation']}" for one in metadata["managedFields"]}
 
 
-@pytest.mark.parametrize("flags", [(), ("--field-manager=pipeline",)], ids=len)
-def test_an_object_of_a_server_side_apply_stays_there(kubeconfig, flags):
-    place = Namespace(kubeconfig, f"stays-{len(flags)}")
+def test_a_partial_file_keeps_the_fields_of_a_server_side_install(kubeconfig):
+    alone, mixed = pair(kubeconfig, "partial")
+    for namespace in (alone, mixed):
+        namespace.kubectl("apply", "--server-side", "-f", "-", stdin=settings(a="1", b="1"))
+    alone.kubectl("apply", "-f", "-", stdin=settings(a="2", c="1"))
+    assert "use --server-side" in mixed.apply(settings(a="2", c="1"))
+    assert mixed.data() == {"settings": {"a": "2", "b": "1", "c": "1"}}
+    assert mixed.state("configmaps") == alone.state("configmaps")
+
+
+def test_an_object_of_a_named_manager_stays_on_the_server(place):
+    flags = ("--field-manager=pipeline",)
     place.apply(settings(a="1", b="1", c="1"), "--server-side", *flags)
     before = owners(place)
     assert place.output(settings(a="1", b="1", c="1"), *flags) == "configmap/settings unchanged\n"
@@ -152,7 +161,7 @@ def test_an_object_of_a_server_side_apply_stays_there(kubeconfig, flags):
     said = place.output(encoded(joined(settings("first"), settings(a="1", b="1"), settings("last"))), *flags)
     assert said.split()[1::2] == ["created", "configured", "created"]
     assert place.data()["settings"] == {"a": "1", "b": "1"} and owners(place) == before
-    assert owners(place, "last") == {"pipeline Update" if flags else "kubectl-client-side-apply Update"}
+    assert owners(place, "last") == {"pipeline Update"}
     place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"a": "2"}}')
     assert "use --force-conflicts" in place.apply(settings(a="1"), *flags, status=1)
     place.apply(settings(a="1"), "--server-side=false", *flags)
@@ -195,7 +204,7 @@ def test_an_object_of_a_server_side_apply_can_be_pruned_by_its_labels(place):
     for flag in ("--server-side", "--force-conflicts", "--force"):
         assert "--prune" in place.apply(labeled("old", "{a: x}"), *prune, flag, status=1)
     place.apply(labeled("old", "{a: x}"), *prune)
-    assert place.data() == {"old": {"a": "x"}, "other": {"a": "x"}}
+    assert place.data() == {"old": {"a": "x", "b": "x"}, "other": {"a": "x"}}
     # The namespace of -n is searched even if no object is in it.
     role = manifest("ClusterRole", place.name, f"  labels: {{own: {place.name}}}", "rbac.authorization.k8s.io/v1")
     assert "configmap/old pruned" in place.output(role, *prune)

@@ -69,6 +69,14 @@ struct Application {
         for index in clientSide.removedIDs.subtracting(submission.accepted.map(\.index)) {
             submission.warn(["--force has deleted \"\(manifests[index].identity.name)\""], about: index)
         }
+        for (index, _) in submission.accepted where isClientSide && !clientSide.serverSideIDs.contains(index) {
+            let identity: ObjectIdentity = manifests[index].identity
+            guard let before = current[identity.key], rule.isAppliedOnServer(before.metadata) else { continue }
+            let warning: String =
+                "\"\(identity.name)\" was applied server-side, so it keeps the fields that its file lacks: "
+                + "use --server-side to remove them"
+            submission.warn([warning], about: index)
+        }
         self.submission = submission
         self.applySet = applySet
         for (index, outcome) in submission.accepted {

@@ -25,7 +25,7 @@ struct ApplyFlags: ParsableArguments {
         defaultAsFlag: true, parsing: .next,
         help: ArgumentHelp(
             "Apply on the server, which rejects a change to a field of another manager. (default: only objects "
-                + "above 256 KiB, and those that were applied that way before)", valueName: "bool"))
+                + "above 256 KiB, and those that --field-manager has applied that way)", valueName: "bool"))
     var serverSide: Bool? = nil
 
     var isServerSide: Bool { serverSide ?? forceConflicts }

@@ -4,8 +4,8 @@ import Wire
 
 /// Decides what an apply without `--server-side` sends for an object.
 ///
-/// A client-side apply needs its annotation. An object that cannot have one, or whose last apply has left none, is applied on
-/// the server, so that the fields that leave its file are still removed.
+/// A client-side apply needs its annotation. An object that cannot have one is applied on the server, and so is one that
+/// a named manager has applied there, so that the fields that leave its file are still removed.
 struct ApplyRule {
     enum Step {
         /// With the JSON of the object.
@@ -33,7 +33,9 @@ struct ApplyRule {
     func step(for manifest: Manifest, after read: WriteOutcome) throws -> Step {
         let needsRecord: Bool = prunedKinds.contains(manifest.identity.qualifiedKind)
         let mayOmitRecord: Bool = mayUseServer && !needsRecord
-        let staysOnServer: Bool = mayUseServer && isAppliedOnServer(read.metadata)
+        // All users share kubectl's manager, so this file may have only a part of what another one has applied.
+        let isOwn: Bool = serverManager != FieldTakeover.kubectl || read.object.count > Self.annotationsBytesMax
+        let staysOnServer: Bool = mayUseServer && isOwn && isAppliedOnServer(read.metadata)
         if mayOmitRecord, staysOnServer || read.code == 403 { return .applyOnServer(manifest.bytes) }
         guard let (recorded, record) = Self.record(of: try manifest.tree()) else {
             return .reject("metadata.annotations must be a map")
@@ -65,7 +67,7 @@ struct ApplyRule {
     }
 
     /// Whether only the managed fields record the manager's last apply.
-    private func isAppliedOnServer(_ metadata: ValueMap) -> Bool {
+    func isAppliedOnServer(_ metadata: ValueMap) -> Bool {
         let entries: [ValueMap] = metadata.maps("managedFields").filter { $0.text("manager") == serverManager }
         guard entries.contains(where: { $0.isApply(of: serverManager) }) else { return false }
         if metadata.text("annotations", FieldTakeover.annotation).isEmpty { return true }
