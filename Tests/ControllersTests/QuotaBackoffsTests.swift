@@ -74,10 +74,13 @@ struct QuotaBackoffsTests {
         // One that fails for another reason does not hold up the others.
         backoffs.forget(waiters[1], hasFailed: true)
         #expect(woken() == [1, 1, 1, 0])
-        // After a rejection, a success may be due to the room of a rollout.
-        _ = backoffs.delay(of: waiters[2], .job, since: .seconds(1_000_000_000), now: .seconds(1_000_000_000))
-        backoffs.forget(waiters[2])
-        #expect(woken() == [1, 1, 1, 0])
+    }
+
+    @Test func endsForAnotherWaiterWithEachFinishedJob() {
+        let waiters = [waiter("a", since: 1), waiter("b", since: 2), waiter("c", since: 3)]
+        backoffs.offerRoom(in: "team")
+        backoffs.offerRoom(in: "team")
+        #expect(waiters.map(\.workers.keyCount) == [1, 1, 0])
     }
 
     @Test func delaysOnlyJobsThatHaveMoreTasksThanPods() throws {

@@ -106,11 +106,39 @@ def test_jobs_pass_a_quota_in_the_order_in_which_they_began_to_wait(space):
         space.create("jobs", name, BATCH, template=template("task", {"run-duration": "100ms"}, restartPolicy="Never"))
         eventually(lambda name=name: space.get(f"events?fieldSelector=involvedObject.name%3D{name}")["items"])
     space.change(f"pods/{pod['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
-    eventually(lambda: [pod["status"]["phase"] for pod in space.pods("task")] == ["Succeeded"] * 20)
-    pods = sorted(space.pods("task"), key=lambda pod: int(pod["metadata"]["resourceVersion"]))
+    assert_pods_pass_in_order(space, "task", names)
+
+
+def assert_pods_pass_in_order(space, app, names):
+    eventually(lambda: [pod["status"]["phase"] for pod in space.pods(app)] == ["Succeeded"] * 20)
+    pods = sorted(space.pods(app), key=lambda pod: int(pod["metadata"]["resourceVersion"]))
     order = [names.index(pod["metadata"]["labels"]["job-name"]) for pod in pods]
     # A Job whose backoff ends just after a pod takes that pod's room.
     assert sum(earlier < later for earlier, later in itertools.pairwise(order)) >= 14, order
+
+
+@pytest.mark.parametrize("large", ["requests", "limits", "defaults"])
+def test_jobs_that_do_not_fit_hold_up_no_smaller_ones(space, large):
+    def job(name, app, resources, **spec):
+        task = template(app, {"run-duration": "100ms"}, restartPolicy="Never", **spec)
+        task["spec"]["containers"][0]["resources"] = resources
+        space.create("jobs", name, BATCH, template=task)
+        eventually(lambda: space.get(f"events?fieldSelector=involvedObject.name%3D{name}")["items"])
+
+    space.quota({"requests.cpu": "1"})
+    space.create("limitranges", "defaults", limits=[{"type": "Container", "defaultRequest": {"cpu": "2"}}])
+    small = {"requests": {"cpu": "1"}}
+    job("first", "first", small, schedulerName="none")
+    [pod] = eventually(lambda: space.pods("first"))
+    for number in range(10):
+        job(f"large-{number}", "large", {large: {"cpu": str(20 - number)}} if large != "defaults" else {})
+    names = [f"small-{number}" for number in range(20)]
+    for name in names:
+        job(name, "small", small)
+    # Until the backoffs are so long that their random parts shuffle the Jobs.
+    time.sleep(16)
+    space.change(f"pods/{pod['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
+    assert_pods_pass_in_order(space, "small", names)
 
 
 def test_a_job_leaves_its_room_free_between_tasks_while_others_wait(space):

@@ -23,6 +23,8 @@ final class Attempt: Sendable {
         /// An object that an accepted write has left as it was. No watch tells when that would be different.
         var unchanged: Message?
         var isRejectedByQuota: Bool = false
+        /// The last object whose creation a quota has rejected.
+        var overQuota: Message?
         /// The pause that follows the rejection.
         var quotaDelay: Duration?
         /// Whether a write has failed for another reason.
@@ -77,6 +79,7 @@ final class Attempt: Sendable {
             if case .create(let object, _) = write, failure.isAlreadyExists {
                 results.taken.append(ObjectKey(of: object))
             }
+            if case .create(let object, _) = write, failure.trigger == .quota { results.overQuota = object }
             results.isRejectedByQuota = results.isRejectedByQuota || failure.trigger == .quota
             results.hasOtherFailure = results.hasOtherFailure || failure.trigger != .quota
         }

@@ -230,7 +230,8 @@ final class ControllerLoop: Sendable {
         let now: Duration = timers.clock.now
         let owner = QuotaBackoffs.Owner(key: key, workers: workers)
         if results.isRejectedByQuota {
-            results.quotaDelay = quotaBackoffs.delay(of: owner, quotaPace, since: uptime, now: time.uptime)
+            results.quotaDelay = quotaBackoffs.delay(
+                of: owner, quotaPace, creating: results.overQuota, since: uptime, now: time.uptime)
         } else if case .success = result {
             quotaBackoffs.forget(owner)
         } else {

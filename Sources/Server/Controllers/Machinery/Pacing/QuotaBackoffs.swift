@@ -6,8 +6,8 @@ import Wire
 /// The backoffs of the keys that a quota has rejected, in all controllers. A changed quota or LimitRange ends them.
 ///
 /// Who gets the room that becomes free depends on these pauses, so they are Kubernetes' own on average. With shorter ones, a
-/// waiting Job would take the room of a rollout. A finished Job does not need its room again, so the longest waiter then
-/// tries at once, and the next ones for as long as they succeed.
+/// waiting Job would take the room of a rollout. A finished Job does not need its room again, so the longest waiter that
+/// fits then tries at once, and the next ones for as long as they succeed.
 final class QuotaBackoffs: Sendable {
     struct Pace: Sendable {
         var pauses: ClosedRange<Duration> = .milliseconds(5)...Duration.seconds(1000)
@@ -34,21 +34,46 @@ final class QuotaBackoffs: Sendable {
         let since: Duration
         var pause: Duration
         var end: Duration
-        /// When it was last told to try at once; nil if it has tried since.
-        var offeredAt: Duration?
+        /// What its rejected object needs.
+        var demand: QuotaAmounts = QuotaAmounts()
+        /// Nil unless it was told to try at once, and has not tried since.
+        var offer: Offer?
     }
+
+    /// The room of one finished Job, which passes from waiter to waiter.
+    private struct Offer {
+        /// When the waiter got it.
+        var time: Duration = .zero
+        /// The demands of the waiters that were rejected with it.
+        var rejected: [QuotaAmounts] = []
+    }
+
+    /// The most rejections that one finished Job causes.
+    static let rejectionsMax: Int = 4
 
     private let informers: InformerSet
     private let time: any TimeSource
+    /// Returns those of a namespace.
+    private let quotas: @Sendable (String) -> [CoreV1.ResourceQuota]
     private let changedNamespaces: Workers<String>
     /// By namespace.
     private let backoffs: Mutex<[String: [Owner: Backoff]]> = Mutex([:])
     /// Nothing is watched before.
     private let isNeeded = Latch()
 
-    init(_ informers: InformerSet, time: any TimeSource) {
+    convenience init(_ informers: InformerSet, time: any TimeSource) {
+        self.init(informers, time: time) { (namespace: String) in
+            informers.informer(CoreV1.ResourceQuota.messageType, .namespace).objects(.namespace, namespace)
+                .compactMap(CoreV1.ResourceQuota.init)
+        }
+    }
+
+    init(
+        _ informers: InformerSet, time: any TimeSource, quotas: @escaping @Sendable (String) -> [CoreV1.ResourceQuota]
+    ) {
         self.informers = informers
         self.time = time
+        self.quotas = quotas
         changedNamespaces = Workers(time: time)
     }
 
@@ -59,22 +84,31 @@ final class QuotaBackoffs: Sendable {
     /// Records a rejection, and returns the delay of the next attempt. An attempt during the pause does not extend it.
     ///
     /// - Parameters:
+    ///   - object: What it has tried to create.
     ///   - start: Of the rejected attempt.
     ///   - spread: The factor that keeps keys from trying at the same moments.
     func delay(
-        of owner: Owner, _ pace: Pace, since start: Duration, now: Duration, spread: Double = .random(in: 0.9...1.1)
+        of owner: Owner, _ pace: Pace, creating object: Message? = nil, since start: Duration, now: Duration,
+        spread: Double = .random(in: 0.9...1.1)
     ) -> Duration {
         isNeeded.open()
-        return backoffs.withLock { all in
-            var backoff: Backoff = all[owner.key.namespace]?[owner] ?? Backoff(since: now, pause: .zero, end: now)
+        let namespace: String = owner.key.namespace
+        let demand: QuotaAmounts =
+            object.map { QuotaAmounts(of: $0, in: quotas(namespace), now: time.now) } ?? QuotaAmounts()
+        var unused: Offer?
+        let end: Duration = backoffs.withLock { all in
+            var backoff: Backoff = all[namespace]?[owner] ?? Backoff(since: now, pause: .zero, end: now)
             if backoff.end <= now {
                 backoff.pause = min(max(backoff.pause * 2, pace.pauses.lowerBound), pace.pauses.upperBound)
                 backoff.end = now + backoff.pause * spread
             }
-            if backoff.offeredAt ?? start <= start { backoff.offeredAt = nil }
-            all[owner.key.namespace, default: [:]][owner] = backoff
-            return backoff.end - now
+            backoff.demand = demand
+            if let offer = backoff.offer, offer.time <= start { unused = backoff.offer.take() }
+            all[namespace, default: [:]][owner] = backoff
+            return backoff.end
         }
+        if let unused { pass(Offer(rejected: unused.rejected + [demand]), in: namespace) }
+        return end - now
     }
 
     /// Records an attempt that no quota has rejected.
@@ -82,23 +116,44 @@ final class QuotaBackoffs: Sendable {
     /// - Parameter hasFailed: Then it keeps its backoff, unless it would hold up the other waiters.
     func forget(_ owner: Owner, hasFailed: Bool = false) {
         let namespace: String = owner.key.namespace
-        let wasOffered: Bool = backoffs.withLock { all in
-            guard let backoff = all[namespace]?[owner], !hasFailed || backoff.offeredAt != nil else { return false }
+        let offer: Offer? = backoffs.withLock { all in
+            guard let backoff = all[namespace]?[owner], !hasFailed || backoff.offer != nil else { return nil }
             all[namespace]?[owner] = nil
             if all[namespace]?.isEmpty == true { all[namespace] = nil }
-            return backoff.offeredAt != nil
+            return backoff.offer
         }
-        if wasOffered { offerRoom(in: namespace) }
+        if let offer { pass(offer, in: namespace) }
     }
 
-    /// Has the longest waiter try at once.
-    func offerRoom(in namespace: String) {
-        let first: Owner? = backoffs.withLock { all in
-            guard let owner = all[namespace]?.min(by: { $0.value.since < $1.value.since })?.key else { return nil }
-            all[namespace]?[owner]?.offeredAt = time.uptime
+    /// Has one more waiter try at once.
+    func offerRoom(in namespace: String) { pass(Offer(), in: namespace) }
+
+    private func pass(_ offer: Offer, in namespace: String) {
+        guard offer.rejected.count < Self.rejectionsMax, hasAny(in: namespace) else { return }
+        let free: QuotaAmounts = QuotaAmounts(freeIn: quotas(namespace))
+        let next: Owner? = backoffs.withLock { all in
+            guard let owner = Self.receiver(of: offer, among: all[namespace] ?? [:], free: free) else { return nil }
+            all[namespace]?[owner]?.offer = Offer(time: time.uptime, rejected: offer.rejected)
             return owner
         }
-        if let first { first.workers.add(first.key) }
+        if let next { next.workers.add(next.key) }
+    }
+
+    /// The amounts only decide who tries: the informer may be behind, and admission may enlarge a pod.
+    private static func receiver(of offer: Offer, among waiters: [Owner: Backoff], free: QuotaAmounts) -> Owner? {
+        func longest(where isEligible: (Backoff) -> Bool) -> Owner? {
+            var best: (owner: Owner, since: Duration)?
+            for (owner, backoff) in waiters {
+                if let best, best.since <= backoff.since { continue }
+                if isEligible(backoff) { best = (owner, backoff.since) }
+            }
+            return best?.owner
+        }
+        func fits(_ backoff: Backoff) -> Bool { backoff.offer == nil && backoff.demand.fits(into: free) }
+        if let owner = longest(where: { fits($0) && !offer.rejected.contains($0.demand) }) { return owner }
+        // Otherwise a few waiters that are larger than they seem would get all offers.
+        guard offer.rejected.isEmpty else { return waiters.filter { fits($0.value) }.randomElement()?.key }
+        return longest(where: { $0.offer == nil }) ?? longest(where: { _ in true })
     }
 
     /// Runs until the task is cancelled.
