@@ -93,3 +93,38 @@ def test_the_window_grows_while_responses_are_fast(site):
     site.gate.actions |= dict.fromkeys(names, respond)
     admin.in_bulk([create("pods", f"grown/{name}", spec=POD) for name in names])
     assert grown.is_set()
+
+
+def test_the_window_of_a_slow_webhook_grows_through_the_batches_of_a_job(site):
+    admin = configure(site, "slow", "mutatingwebhookconfigurations", timeoutSeconds=3)
+    running, counts = [], []
+
+    def respond():
+        running.append(None)
+        counts.append(len(running))
+        time.sleep(1.6)
+        running.pop()
+
+    site.gate.actions[None] = respond
+    spec = {"parallelism": 31, "template": {"spec": POD | {"restartPolicy": "Never"}}}
+    admin.add(create("jobs", "slow/wide", spec=spec))
+    eventually(lambda: len(admin.get("pods", "slow/")["items"]) == 31)
+    # The last batch has 16 pods. A window that started again would let at most 8 of them overlap.
+    assert max(counts) > 8
+
+
+def test_a_call_does_not_time_out_behind_another_one_at_a_slow_webhook_with_one_thread(site):
+    admin = configure(site, "serial", name="serial.example.com", failurePolicy="Fail", timeoutSeconds=3)
+    configure(site, "quick")
+    names, thread = [f"serial-{number}" for number in range(6)], threading.Lock()
+
+    def respond():
+        with thread:
+            time.sleep(1.8)
+
+    site.gate.actions |= dict.fromkeys(names, respond)
+    # Another webhook of the same server opens the window just before.
+    admin.in_bulk([create("pods", f"quick/quick-{number}", spec=POD) for number in range(30)])
+    outcomes = admin.in_bulk([create("pods", f"serial/{name}", spec=POD) for name in names])
+    assert [code for code, _ in outcomes] == [201] * 6
+    assert sorted(name for name in site.gate.arrived if name in names) == names

@@ -5,25 +5,40 @@ struct WindowCall: Sendable {
     fileprivate let number: Int
     /// The calls at its beginning, with itself.
     fileprivate let concurrency: Int
+
+    /// Returns how long the call may wait for the user's earlier ones, which does not count toward its timeout.
+    ///
+    /// A call that was not slowed down has overlapped with at most two rounds of the server, and the window is at most twice
+    /// that. So at most three calls are ahead in the queue. Each may take twice as long as the fastest.
+    func queueTime(at pace: WebhookPace) -> Duration { (pace.callTime ?? .zero) * (2 * min(concurrency - 1, 3)) }
+}
+
+/// How fast a webhook is by itself. All users share it, so that none mistakes the queue of the others for a slow webhook.
+struct WebhookPace: Sendable {
+    /// The time of a call without a queue; nil before the first response.
+    fileprivate var callTime: Duration?
 }
 
 /// Decides how many calls one user makes to a server of webhooks at a time. Has no lock or clock.
 ///
-/// The window starts at one call, and can double with each round trip. It grows only as far as the responses would stay
-/// fast if the server handled one call at a time.
+/// The window starts at one call, and can double with each round trip. It grows as long as concurrency does not slow the
+/// calls down, and otherwise as far as the responses would stay fast if the server handled one call at a time.
 struct CallWindow<Waiter> {
     static var sizeMax: Int { 128 }
 
     private(set) var size: Int = 1
     private var runningCount: Int = 0
     private var begunCount: Int = 0
-    /// The calls up to this number have begun before a failure, so their responses do not grow the window.
+    /// The calls up to this number have begun before a failure or in a pause, so their responses do not grow the window.
     private var outdatedThrough: Int = 0
     /// Whether a lone call has failed, and none has succeeded since.
     private var isDown: Bool = false
     /// The shortest one of the server's webhooks.
     private var timeout: Duration = .seconds(30)
-    private var fastest: Duration = .seconds(30)
+    /// The number of calls after which a window that has shrunk to one call grows again.
+    private var pauseCount: Int = 0
+    /// The last call that was not slowed down. If an earlier one is slow, a queue is not the cause.
+    private var unqueuedThrough: Int = 0
     private var waiting: Deque<Waiter> = []
 
     var isIdle: Bool { runningCount == 0 }
@@ -36,24 +51,35 @@ struct CallWindow<Waiter> {
         return nil
     }
 
-    mutating func recordResponse(to call: WindowCall, after duration: Duration) {
+    /// - Parameter isShared: Whether other users call the server too.
+    mutating func recordResponse(
+        to call: WindowCall, after duration: Duration, _ pace: inout WebhookPace, isShared: Bool = false
+    ) {
         if exchange(&isDown, with: false) { restart() }
-        fastest = min(fastest, duration)
-        // A webhook that is slow by itself may still handle many calls at a time.
-        let fast: Duration = min(timeout / 2, max(timeout / 10, fastest * 2.5))
-        let factor: Double = min(2, fast / max(duration, .microseconds(1)))
+        var callTime: Duration = min(pace.callTime ?? duration, duration)
+        // If a queue of the user's own calls cannot explain the duration, the webhook has become slower.
+        if !isShared { callTime = max(callTime, duration / (isLone(call) ? 1 : max(call.concurrency, size, 2))) }
+        pace.callTime = callTime
+        let isSlowedDown: Bool = duration > callTime * 1.5
+        let fast: Duration = min(timeout / 2, max(timeout / 10, callTime * 3))
+        let factor: Double = isSlowedDown ? min(2, fast / max(duration, .microseconds(1))) : 2
         let bearable: Int = min(max(1, Int(Double(call.concurrency) * factor)), Self.sizeMax)
-        if duration > timeout / 2 {
+        if !isSlowedDown { unqueuedThrough = max(unqueuedThrough, call.number) }
+        if call.number > unqueuedThrough, duration > timeout / 2 {
+            if bearable == 1, size > 1 {
+                pauseCount = min(2 * pauseCount + 1, Self.sizeMax)
+                outdatedThrough = begunCount + pauseCount
+            }
             size = min(size, bearable)
         } else if call.number > outdatedThrough, size < bearable {
-            size += 1
+            size = isSlowedDown ? size + 1 : bearable
         }
     }
 
     /// Returns false if the other calls may be the cause, so that the call has to be repeated.
     mutating func recordFailure(of call: WindowCall, after duration: Duration) -> Bool {
         if !isDown {
-            isDown = call.concurrency == 1 && call.number == begunCount
+            isDown = isLone(call)
             restart()
         }
         // Otherwise each write would wait for the timeouts of all earlier ones.
@@ -68,6 +94,8 @@ struct CallWindow<Waiter> {
         while runningCount < size, let waiter = waiting.popFirst() { ready.append((waiter, nextCall())) }
         return ready
     }
+
+    private func isLone(_ call: WindowCall) -> Bool { call.concurrency == 1 && call.number == begunCount }
 
     private mutating func restart() {
         size = 1

@@ -73,17 +73,21 @@ extension AdmissionRequest {
         _ deadline: inout ContinuousClock.Instant
     ) async throws(WebhookError) -> AdmissionReviewResponse? {
         let left: Duration = deadline - start
+        let timeout: Duration = .seconds(match.webhook.timeoutSeconds)
+        let webhook: String = "\(match.webhook.name) \(operation.verb.rawValue) \(operation.resource.name)"
         var turn: WebhookTurns.Turn?
         while true {
             do throws(APIError) {
                 try await registry.outgoing.turns.wait(
-                    at: match.webhook.place.server, timeout: .seconds(match.webhook.timeoutSeconds), for: operation,
+                    at: match.webhook.place.server, webhook: webhook, timeout: timeout, for: operation,
                     holding: object, into: &turn)
             } catch { throw .notAsked(error) }
             start = .now
-            deadline = start + left
+            let queueTime: Duration = turn?.queueTime ?? .zero
+            deadline = start + left + queueTime
             do throws(WebhookError) {
-                let response = try await response(of: match, isMutating: isMutating, until: deadline)
+                let response = try await response(
+                    of: match, isMutating: isMutating, timeout: timeout + queueTime, until: deadline)
                 turn?.recordResponse()
                 return response
             } catch {
@@ -94,7 +98,7 @@ extension AdmissionRequest {
 
     /// Asks a webhook. Nil if its pods are on simulated nodes.
     private func response(
-        of match: WebhookTable.Match, isMutating: Bool, until deadline: ContinuousClock.Instant
+        of match: WebhookTable.Match, isMutating: Bool, timeout: Duration, until deadline: ContinuousClock.Instant
     ) async throws(WebhookError) -> AdmissionReviewResponse? {
         let webhook = match.webhook
         if operation.write.isDryRun, webhook.hasSideEffects {
@@ -112,7 +116,7 @@ extension AdmissionRequest {
         guard left > .zero else { throw .notAsked(.requestTimeout) }
         let post = WebhookPost(
             registry: registry, place: webhook.place, authoritiesPEM: webhook.authoritiesPEM,
-            timeout: min(.seconds(webhook.timeoutSeconds), left),
+            timeout: min(timeout, left),
             kubeconfig: isMutating
                 ? registry.admission.settings.mutatingWebhookKubeconfig
                 : registry.admission.settings.validatingWebhookKubeconfig)
