@@ -101,7 +101,11 @@ struct Submission {
         guard !settings.isAtomic || !hasRejections else { return }
         let unsent: [Int] = unsent
         var stages: [[Int]] = CreationOrder.stages(of: unsent, in: manifests, settings)
-        if case .delete = settings.action { stages = stages.reversed().map { $0.reversed() } }
+        if case .delete = settings.action {
+            stages = stages.reversed().map { $0.reversed() }
+        } else if settings.isAtomic {
+            stages = [CreationOrder.placingOwnersFirst(stages.flatMap { $0 }, in: manifests, settings)]
+        }
         let order: [Int] = stages.flatMap { $0 }
         let progress = ProgressBar(total: unsent.count, unit: "objects")
         defer { progress.clear() }
