@@ -173,13 +173,25 @@ struct RepeatedCreateTests {
 
     @Test("has a record of limited size that forgets no index, and keeps wide and new gaps")
     func records() {
-        let done: [UInt64] = (0..<10_000).filter { $0 % 2 == 0 && $0 != 100 } + [UInt64.max]
+        let done: [UInt64] = (0..<10_000).filter { $0 != 100 }.map { $0 * 1_000 } + [UInt64.max]
         var record = RunRecord()
         for start in stride(from: 0, to: done.count, by: 700) { record.add(Array(done.dropFirst(start).prefix(700))) }
-        #expect(record.ranges.count == RunRecord.rangesMax && RunRecord(record.bytes) == record)
-        let gaps: [UInt64] = [100, 9_997, 10_000]
+        #expect(record.segmentCount <= RunRecord.segmentsMax && RunRecord(record.bytes) == record)
+        let gaps: [UInt64] = [100_000, 9_998_064, 9_999_001]
         #expect(done.allSatisfy { record.contains($0) } && !gaps.contains { record.contains($0) })
-        #expect(RunRecord([1, 2, 3]).contains(5))
+        #expect(RunRecord([1, 2, 3]).contains(5) && RunRecord([1, 2, 3]).contains(.max) && !RunRecord().contains(0))
+    }
+
+    @Test("has a record that keeps all gaps among half a million indexes")
+    func denseRecords() {
+        func isDone(_ index: UInt64) -> Bool { (index &* 0x9e37_79b9_7f4a_7c15) >> 61 == 0 }
+        let all: Range<UInt64> = 0..<500_000
+        var record = RunRecord()
+        for parity: UInt64 in [0, 1] { record.add(all.filter { isDone($0) && $0 % 2 == parity }) }
+        #expect(stride(from: UInt64(0), to: 500_000, by: 7).allSatisfy { record.contains($0) == isDone($0) })
+        var pairs = RunRecord()
+        pairs.add(Array(stride(from: UInt64(0), to: 64_000, by: 2)))
+        #expect(pairs.segmentCount == 2)
     }
 
     @Test("has the first half of the uid that earlier versions derive")

@@ -78,7 +78,7 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 	pending := slices.Clone(all)
 	attempts := retries{client: c}
 	// A repeated operation must not see later ones, and a repeated apply must not create a deleted object again.
-	needsDelivery := slices.ContainsFunc(batch, func(e *entry) bool {
+	needsDelivery := options.Atomic || slices.ContainsFunc(batch, func(e *entry) bool {
 		return e.message.GetApply() != nil || e.GroupKind != batch[0].GroupKind
 	})
 	hasDefinition := !options.DryRun && slices.ContainsFunc(batch, func(e *entry) bool { return e.Kind == definitionKind })
@@ -112,7 +112,10 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 			}
 			continue
 		}
-		deliveryID = ""
+		// The server does not record the rejection of an atomic batch.
+		if !options.Atomic {
+			deliveryID = ""
+		}
 		var delay time.Duration
 		if pending, delay, err = c.record(result, pending, options); err != nil {
 			return nil, err

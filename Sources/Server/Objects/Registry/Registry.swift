@@ -180,6 +180,7 @@ public final class Registry: Sendable {
         case .eviction: return try await evict(operation)
         case .token: return try await requestToken(operation)
         }
+        if let outcome = try outcomeBeforeLaterCreate(operation) { return outcome }
         if operation.verb == .create, let outcome = try await followRecipe(operation) { return outcome }
         switch operation.verb {
         case .get: return .object(try get(operation), status: 200)

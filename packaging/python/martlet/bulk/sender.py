@@ -78,7 +78,8 @@ class Sender:
             # A server up to 0.5.0 does not wait for it before the other operations.
             self._definitions.written_at = time.monotonic()
         # A repeated operation must not see later ones, and a repeated apply must not create a deleted object again.
-        needs_delivery = any(entry.action == "apply" or not entry.has_kind_of(batch[0]) for entry in batch)
+        needs_delivery = self._settings.atomic or any(
+            entry.action == "apply" or not entry.has_kind_of(batch[0]) for entry in batch)
         delivery_id = ""
         while True:
             sent_at = time.monotonic()
@@ -102,7 +103,9 @@ class Sender:
                 self._connection.recover(error, backoff)
                 continue
             self._connection.was_reached = True
-            delivery_id = ""
+            # The server does not record the rejection of an atomic batch.
+            if not self._settings.atomic:
+                delivery_id = ""
             pending, delay = self._record(result, pending, sent_at)
             if not pending or not backoff.wait(delay):
                 break

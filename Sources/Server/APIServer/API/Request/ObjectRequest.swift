@@ -19,6 +19,7 @@ public struct ObjectRequest: Sendable {
     /// Whether a patch whose media type says JSON is written in YAML.
     public var isPatchInYAML: Bool = false
     package var requestID: RequestID?
+    package var runPlace: RunPlace?
     /// Whether it waits while its user has too many unread responses.
     public var waitsForMemory: Bool = false
     /// Returns when the request, which has its seats, may be executed. The result is paused and released with them.
@@ -175,6 +176,7 @@ extension APIServer {
             }
         }
         operation.write.requestID = request.requestID
+        operation.write.runPlace = request.runPlace
         operation.list.timeoutSeconds = nil
         if let object = request.undeleted { operation.body = .undeleted(object) }
         try operation.decodePlainProtobuf()

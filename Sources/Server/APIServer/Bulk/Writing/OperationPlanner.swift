@@ -85,7 +85,10 @@ struct OperationPlanner: Sendable {
     /// - Throws: 400 or 404 for an operation whose object is not known.
     func plan(_ operation: BulkOperation, at index: Int) throws(APIError) -> PlannedOperation {
         var planned: PlannedOperation = try planAction(of: operation, at: index)
-        if planned.request.target.verb != "create" { planned.request.requestID = requestIDs.id(ofChange: operation) }
+        if planned.request.target.verb != "create" {
+            planned.request.requestID = requestIDs.id(ofChange: operation)
+            planned.request.runPlace = requestIDs.runPlace(of: operation)
+        }
         return planned
     }
 

@@ -5,6 +5,8 @@ struct RequestIDs: Sendable {
     /// The ID of the batch's run and a slash. Without a run, the service invents one for its own repetitions.
     private let prefix: String
     private let hasRun: Bool
+    private let canBeResumed: Bool
+    private let isAtomic: Bool
     private let run: RequestSeries
     private let others: RequestSeries = RequestSeries(.ids)
     /// Nil unless the outcomes are recorded for a repetition of the batch.
@@ -15,12 +17,17 @@ struct RequestIDs: Sendable {
 
     init(of batch: Batch) {
         hasRun = !batch.runID.isEmpty
-        let runID: String = hasRun ? batch.runID : "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
+        canBeResumed = hasRun && !batch.isRunTemporary
+        isAtomic = batch.isAtomic
+        let runID: String = hasRun ? batch.runID : Self.randomID()
         prefix = runID + "/"
-        run = RequestSeries(hasRun && !batch.isRunTemporary ? .run : .temporaryRun, runID: runID)
-        if !batch.deliveryID.isEmpty, !batch.isAtomic, !batch.isDryRun {
-            delivery = RequestSeries(.temporaryRun, runID: "\0" + batch.deliveryID)
+        run = RequestSeries(canBeResumed ? .run : .temporaryRun, runID: runID)
+        var deliveryID: String = batch.deliveryID
+        // The service's own repetition of an apply must not create a deleted object again either.
+        if deliveryID.isEmpty, batch.isAtomic, batch.operations.contains(where: \.isApply) {
+            deliveryID = Self.randomID()
         }
+        if !deliveryID.isEmpty, !batch.isDryRun { delivery = RequestSeries(.temporaryRun, runID: "\0" + deliveryID) }
         guard batch.isAtomic else { return }
         for (position, operation) in batch.operations.enumerated() {
             guard case .create(_, let given) = operation.action,
@@ -37,18 +44,24 @@ struct RequestIDs: Sendable {
         if let (text, index) = place(of: operation, at: position, given: given) {
             let sharesMark: Bool = shared != nil && shared?.lastPosition != position
             id = RequestID(text, in: run, index: shared?.index ?? index, sharesMark: sharesMark)
+            id.place = runPlace(of: operation)
         }
-        id.rejection = delivery.map { ($0, operation.id) }
+        if !isAtomic { id.rejection = delivery.map { ($0, operation.id) } }
         return id
     }
 
     /// Returns nil unless the batch has a delivery ID.
     func id(ofChange operation: BulkOperation) -> RequestID? {
         guard let delivery else { return nil }
-        var id: RequestID = RequestID("", in: delivery, index: operation.id)
-        id.rejection = (delivery, operation.id)
+        let index: UInt64 = isAtomic ? 0 : operation.id
+        var id: RequestID = RequestID("", in: delivery, index: index, sharesMark: isAtomic)
+        id.rejection = (delivery, index)
         return id
     }
+
+    func runPlace(of operation: BulkOperation) -> RunPlace? { canBeResumed ? RunPlace(operation.id, in: run) : nil }
+
+    private static func randomID() -> String { "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))" }
 
     /// Returns nil for a create with an ID of its own.
     private func place(of operation: BulkOperation, at position: Int, given: String) -> (text: String, index: UInt64)? {
@@ -57,4 +70,8 @@ struct RequestIDs: Sendable {
         let text: String = prefix + String(index)
         return given.isEmpty || given == text ? (text, index) : nil
     }
+}
+
+extension BulkOperation {
+    fileprivate var isApply: Bool { if case .apply? = action { true } else { false } }
 }

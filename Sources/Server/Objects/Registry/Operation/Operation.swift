@@ -148,6 +148,8 @@ public struct WriteParameters: Sendable {
     var (namedFieldManager, namedFieldValidation) = ("", "")
     /// Nil unless the client may repeat the write.
     package var requestID: RequestID?
+    /// Of an update, a patch or a delete in a run that can be resumed.
+    package var runPlace: RunPlace?
     /// Whether server-side apply takes fields from other managers.
     public var isForced = false
     public var fieldValidation = FieldValidation.warn

@@ -8,6 +8,7 @@ import Wire
 // A batch may have a Job, and then a change of the parameters of a policy that rejects or mutates Jobs. If the batch is sent
 // again, its first operation must not see the second. So an operation leaves a mark in its delivery before those of other
 // kinds begin: an empty one if it is rejected, and its object's name if it is an update or a patch that succeeds.
+// The changes of an atomic batch share one mark, and its rejection needs none.
 
 extension Registry {
     /// Executes an operation whose ID has a ``RequestID/rejection``, unless its delivery has its outcome.
@@ -16,6 +17,13 @@ extension Registry {
             return try await execute(action, operation)
         }
         let key: [UInt8] = series.keys(of: operation.caller.name).mark(of: index)
+        if let batch = operation.batch {
+            do throws(APIError) { batch.writeLast(try unusedMark(uid: "", name: "", operation)) } catch {
+                guard let name = operation.name, let mark = try entry(at: key) else { throw error }
+                return .object(try earlierResult(of: operation, name: name, at: mark.revision), status: 200)
+            }
+            return try await execute(action, operation)
+        }
         let outcome: Outcome
         do throws(APIError) {
             // A create checks its marks by itself.
@@ -23,7 +31,9 @@ extension Registry {
             outcome = try await execute(action, operation)
         } catch {
             if operation.verb != .create, let mark = try entry(at: key) {
-                return .object(try earlierResult(of: operation, mark), status: 200)
+                guard !mark.value.isEmpty else { throw .rejectedBefore }
+                let name: String = String(decoding: mark.value, as: UTF8.self)
+                return .object(try earlierResult(of: operation, name: name, at: mark.revision), status: 200)
             }
             // A repeated delete counts as done if it finds nothing.
             let isAbsent: Bool = operation.verb == .delete && error.code == 404 && error.trigger != .webhook
@@ -47,11 +57,11 @@ extension Registry {
     }
 
     /// Returns the names, the uid and the revision of the object as the earlier attempt has left it.
-    private func earlierResult(of operation: Operation, _ mark: ObjectStorage.Entry) throws(APIError) -> EncodedObject {
-        guard !mark.value.isEmpty else { throw .rejectedBefore }
+    private func earlierResult(of operation: Operation, name: String, at revision: Revision) throws(APIError)
+        -> EncodedObject
+    {
         let stored: Operation = Conversion(of: operation.type)?.stored(operation) ?? operation
-        guard let found = try object(stored, name: String(decoding: mark.value, as: UTF8.self), at: mark.revision)
-        else { throw .usedRequestID }
+        guard let found = try object(stored, name: name, at: revision) else { throw .usedRequestID }
         return try found.withoutContent(as: operation.type)
     }
 

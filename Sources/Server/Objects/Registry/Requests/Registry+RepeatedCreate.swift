@@ -15,8 +15,9 @@ extension APIError {
     /// The error of a create whose ID is used up, if neither the store nor its history has the object.
     package static let usedRequestID = APIError(
         code: 504, reason: .timeout,
-        message: "the operation may have taken effect: its run ID and index, or its request ID, were used before, and "
-            + "the object is not there; use a new ID to create it again")
+        message: "the operation may have taken effect: its run ID and index, or its request ID, were used before, for "
+            + "another object or for one that is gone; give each call a new ID, or continue a run at its next index "
+            + "(first_index)")
 
     fileprivate static let tooManyRuns = APIError(
         code: 504, reason: .timeout,
@@ -24,7 +25,7 @@ extension APIError {
             + "run ID from an old one; run it as another user, or without a run ID")
 
     /// Whether an earlier request with the same ID may have taken effect.
-    package var isAboutUsedID: Bool { self == .usedRequestID || self == .tooManyRuns }
+    package var isAboutUsedID: Bool { self == .usedRequestID || self == .tooManyRuns || self == .precedesCreate }
 }
 
 extension Registry {
@@ -48,6 +49,16 @@ extension Registry {
     /// - Throws: ``APIError/usedRequestID``.
     func newMark(uid: @autoclosure () -> String, name: String, _ operation: Operation) throws(APIError) -> RequestMark?
     {
+        let mark: RequestMark? = try unusedMark(uid: uid(), name: name, operation)
+        return operation.write.requestID?.sharesMark == true ? nil : mark
+    }
+
+    /// Returns the mark of an operation's ID, also if the operation does not write it.
+    ///
+    /// - Throws: ``APIError/usedRequestID``.
+    func unusedMark(uid: @autoclosure () -> String, name: String, _ operation: Operation) throws(APIError)
+        -> RequestMark?
+    {
         guard let id = operation.write.requestID, rehearsal == nil else { return nil }
         let (key, recordKey) = keys(of: id, uid: uid(), operation)
         let mark: ObjectStorage.Entry? = try entry(at: key)
@@ -65,7 +76,7 @@ extension Registry {
             throw ForgottenRun.isFull(list) ? APIError.tooManyRuns : APIError.usedRequestID
         }
         try checkWasNotRejected(id, operation)
-        return id.sharesMark ? nil : RequestMark(key: key, value: Array(name.utf8), record: record)
+        return RequestMark(key: key, value: Array(name.utf8), record: record)
     }
 
     /// Returns the object of an earlier request, which may have used up the name, a quota or an address.
@@ -175,6 +186,8 @@ struct RepeatedCreate {
 
     /// The characters of the uid that follow from the request.
     static let derivedCount: Int = 18
+    /// In a run that can be resumed, the uid ends with so many hexadecimal digits of the operation's index.
+    private static let indexDigitCount: Int = 8
 
     init(_ id: RequestID, name: String, prefix: String, randomUID: String, _ operation: Operation) {
         self.id = id
@@ -202,7 +215,20 @@ struct RepeatedCreate {
             text.append(UInt8(digitOf: digest[index]))
         }
         text += randomUID.utf8.dropFirst(Self.derivedCount)
+        if let index = id.place?.index {
+            for digit in 0..<Self.indexDigitCount {
+                text[text.count - 1 - digit] = UInt8(digitOf: index >> (4 * digit))
+            }
+        }
         uid = String(decoding: text, as: UTF8.self)
+    }
+
+    /// Returns the later place of a run that may have created the object with this uid.
+    static func place(in uid: String, after earlier: RunPlace) -> RunPlace? {
+        guard let digits = UInt32(uid.suffix(indexDigitCount), radix: 16) else { return nil }
+        let distance: UInt32 = digits &- UInt32(truncatingIfNeeded: earlier.index)
+        let (index, hasOverflowed) = earlier.index.addingReportingOverflow(UInt64(distance))
+        return hasOverflowed || distance == 0 ? nil : RunPlace(index, in: earlier.run)
     }
 
     /// All names that the create may give to its object.

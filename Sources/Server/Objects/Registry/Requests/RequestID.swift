@@ -9,10 +9,12 @@ package struct RequestID: Sendable {
     let series: RequestSeries
     /// The number under which a run records it.
     let index: UInt64
-    /// Whether a later create of its atomic batch has the same index, and writes the mark for both.
+    /// Whether other operations of its atomic batch have the same index, and the batch writes one mark for all.
     let sharesMark: Bool
     /// Where its rejection is recorded, so that a repetition cannot succeed out of order; nil if that does no harm.
     package var rejection: (series: RequestSeries, index: UInt64)?
+    /// Nil unless it belongs to a run that can be resumed.
+    package var place: RunPlace?
 
     package init(_ text: String, in series: RequestSeries, index: UInt64 = 0, sharesMark: Bool = false) {
         self.text = text
@@ -20,6 +22,20 @@ package struct RequestID: Sendable {
         self.index = index
         self.sharesMark = sharesMark
     }
+}
+
+/// The place of an operation in a run that can be resumed.
+package struct RunPlace: Sendable {
+    let run: RequestSeries
+    let index: UInt64
+
+    package init(_ index: UInt64, in run: RequestSeries) {
+        self.run = run
+        self.index = index
+    }
+
+    /// The request ID of a create in this place.
+    var text: String { "\(run.runID)/\(index)" }
 }
 
 /// The requests of one user that the store records under one prefix.
@@ -62,7 +78,7 @@ package final class RequestSeries: Sendable {
     static let userDigitCount: Int = 12
 
     private let kind: Kind
-    private let runID: String
+    fileprivate let runID: String
     private let known: Mutex<Keys?> = Mutex(nil)
 
     package init(_ kind: Kind, runID: String = "") {

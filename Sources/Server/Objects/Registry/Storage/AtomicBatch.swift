@@ -44,6 +44,7 @@ package final class AtomicBatch: Sendable {
         var earlier: [Int64: Revision] = [:]
         var endings: [@Sendable () -> Void] = []
         var owners: BatchOwners = BatchOwners()
+        var lastMark: RequestMark?
 
         /// Two different revisions for one key make the transaction fail.
         mutating func expect(_ key: [UInt8], at revision: Revision) {
@@ -89,6 +90,7 @@ package final class AtomicBatch: Sendable {
         state.withLock { state in
             state.assertConsistency()
             var transaction = state.transaction
+            if state.writeCount > 0 { state.lastMark?.add(to: &transaction) }
             transaction.separatesRevisions = state.writeCount > 1
             return transaction
         }
@@ -104,6 +106,9 @@ package final class AtomicBatch: Sendable {
         }
         state.withLock { $0.owners.add(header, of: object.type) }
     }
+
+    /// Has the transaction end with a mark, unless it changes nothing.
+    func writeLast(_ mark: RequestMark?) { state.withLock { $0.lastMark = mark } }
 
     /// Calls `body` when the batch ends.
     func atEnd(_ body: @escaping @Sendable () -> Void) { state.withLock { $0.endings.append(body) } }
