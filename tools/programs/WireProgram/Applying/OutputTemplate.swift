@@ -66,7 +66,7 @@ struct OutputTemplate: Equatable {
             text.append(character)
             if character == "\\", let escaped = rest.popFirst() {
                 text.append(escaped)
-            } else if character == quote {
+            } else if let opening = quote, character == opening {
                 quote = nil
             } else if quote == nil, character == "\"" || character == "'" {
                 quote = character
