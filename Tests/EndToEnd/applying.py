@@ -116,6 +116,8 @@ class Namespace:
                 del metadata[key]
             owners = [{**entry, "time": ""} for entry in metadata.get("managedFields", [])]
             metadata["managedFields"] = sorted(owners, key=lambda entry: json.dumps(entry, sort_keys=True))
+            # Their order has no meaning, and kubectl does not keep the file's.
+            metadata.get("finalizers", []).sort()
             for key in ("clusterIP", "clusterIPs"):
                 one.get("spec", {}).pop(key, None)
         return objects

@@ -73,7 +73,8 @@ private struct MergedList {
         let removed: [Value] = last.filter { !wanted.contains($0) }
         if !added.isEmpty { patch[name] = .list(added) }
         if !removed.isEmpty { patch["$deleteFromPrimitiveList/\(name)"] = .list(removed) }
-        if !wanted.isEmpty, wanted != current { patch["$setElementOrder/\(name)"] = .list(wanted) }
+        // As in kubectl, another order alone is no change.
+        if !wanted.isEmpty, !added.isEmpty || !removed.isEmpty { patch["$setElementOrder/\(name)"] = .list(wanted) }
     }
 
     func addItems(
