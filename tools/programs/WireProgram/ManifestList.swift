@@ -7,8 +7,12 @@ import Wire
 
 /// Reads the objects that a command is about to send or to encode.
 ///
-/// It skips no manifest: a file or a document that is no object ends the command before it sends any.
+/// It skips no manifest: a file or a document that is no object is an error.
 struct ManifestList {
+    /// Whether the reading goes on after a document of another tool, such as a chart's values.
+    var collectsForeignDocuments: Bool = false
+    /// The errors for those documents, which the command must report.
+    private(set) var foreignDocuments: [CommandError] = []
     private var files: ObjectFiles
     private let isRecursive: Bool
     private var manifests: [Manifest] = []
@@ -33,8 +37,13 @@ struct ManifestList {
         let purpose: ManifestReader.Purpose = files.purpose
         for path in Self.expanded(argument) {
             var entries: [Manifest] = []
+            var foreign: [CommandError] = []
+            let collects: Bool = collectsForeignDocuments
             let room: Int = Self.outlinesMax - manifests.count
             func add(_ entry: ManifestReader.Entry) throws {
+                if collects, case .failure(let problem) = entry, case .foreign = problem.cause {
+                    return foreign.append(CommandError(problem, at: problem.origin.place))
+                }
                 entries.append(try Self.manifest(entry, for: purpose, keepsOutline: entries.count < room))
             }
             if path.hasPrefix("http://") || path.hasPrefix("https://") {
@@ -51,6 +60,7 @@ struct ManifestList {
                 for file in found { try files.read(file, add) }
             }
             manifests += entries
+            foreignDocuments += foreign
         }
     }
 

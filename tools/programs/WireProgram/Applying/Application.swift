@@ -89,12 +89,20 @@ struct Application {
         }
     }
 
-    /// Returns the objects to prune. There are none if an object has failed.
-    func obsolete() async throws -> [Manifest] {
-        guard flags.prune, submission.hasSucceeded, !objects.isEmpty else { return [] }
-        if let applySet { return try await applySet.obsolete(after: objects) }
-        let candidates: [ValueMap] = try await Pruning.candidates(
+    /// The objects without those that a later document defines again.
+    var lastVersions: [AppliedObject] {
+        var seen: Set<[String]> = []
+        return objects.reversed().filter { seen.insert($0.manifest.identity.key).inserted }.reversed()
+    }
+
+    /// Returns the objects to prune, and why the search has ended early. There are none if an object or a document has failed.
+    func obsolete() async throws -> (objects: [Manifest], denial: String?) {
+        guard flags.prune, submission.hasSucceeded, !given.hasForeignDocuments, !objects.isEmpty
+        else { return ([], nil) }
+        if let applySet { return (try await applySet.obsolete(after: objects), nil) }
+        let (candidates, denial) = try await Pruning.candidates(
             of: flags.prunedKinds, matching: flags.objects.selector, near: given)
-        return try Pruning.obsolete(among: candidates, after: objects, mark: "annotation \(FieldTakeover.annotation)")
+        let mark: String = "annotation \(FieldTakeover.annotation)"
+        return (try Pruning.obsolete(among: candidates, after: objects, mark: mark), denial)
     }
 }

@@ -22,9 +22,12 @@ struct ApplyInput: ParsableArguments {
         }
     }
 
-    /// Returns the objects as JSON, with exactly the fields of their sources.
-    func manifests(allowsNone: Bool) async throws -> [Manifest] {
+    /// Returns the objects as JSON, with exactly the fields of their sources, and an error for each document of another tool.
+    func read(allowsNone: Bool, stopsAtForeignDocument: Bool) async throws
+        -> (manifests: [Manifest], foreign: [CommandError])
+    {
         var list = ManifestList(isRecursive: recursive)
+        list.collectsForeignDocuments = !stopsAtForeignDocument
         if !kustomize.isEmpty { try await list.render(kustomize) }
         for path in paths {
             if rendersKustomizations {
@@ -33,8 +36,9 @@ struct ApplyInput: ParsableArguments {
                 try await list.read(path) { "use -k \($0)" }
             }
         }
-        guard allowsNone, list.isEmpty else { return try list.asJSON() }
+        if list.isEmpty, let error = list.foreignDocuments.first { throw error }
+        guard allowsNone, list.isEmpty else { return (try list.asJSON(), list.foreignDocuments) }
         list.reportSkipped()
-        return []
+        return ([], [])
     }
 }

@@ -55,14 +55,17 @@ struct ApplyRule {
         guard let last = isSameFile ? recorded : stored.isEmpty ? ValueMap() : Array(stored.utf8).jsonObject else {
             return .reject("its annotation \(FieldTakeover.annotation) is not JSON: remove it")
         }
-        if mayUseServer, manager != nil, last != recorded,
-            let other = FieldTakeover.clientSideManagers(read.metadata).subtracting([clientManager]).min()
+        let merge = ThreeWayPatch(for: manifest.identity)
+        let patch: Patch? = merge.patch(from: last, to: wanted, of: current)
+        // The last file only adds removals to a patch.
+        if mayUseServer, manager != nil,
+            let other = FieldTakeover.clientSideManagers(read.metadata).subtracting([clientManager]).min(),
+            patch != merge.patch(from: recorded, to: wanted, of: current)
         {
             return .reject(
                 "a client-side apply would remove the fields that \"\(other)\" has applied: use --server-side for "
                     + "both managers, or --server-side=false to replace the fields")
         }
-        let patch: Patch? = ThreeWayPatch(for: manifest.identity).patch(from: last, to: wanted, of: current)
         return patch.map(Step.patch) ?? .keep
     }
 

@@ -42,13 +42,13 @@ enum KubectlFlags {
             .value
         case ("recursive", _), ("force-conflicts", _), ("prune", _), ("atomic", _), ("show-managed-fields", "apply"),
             ("wait", "apply"), ("all", "apply"), ("record", "apply"), ("now", "delete"), ("force", "delete"),
-            ("force", "apply"):
+            ("force", "apply"), ("all", "delete"):
             .toggle
         case ("server-side", _), ("wait", "delete"), ("ignore-not-found", "delete"): .boolean
         // Neither changes a result.
         case ("openapi-patch", "apply"): .ignored(isBoolean: true)
         case ("concurrency", "diff"): .ignored(isBoolean: false)
-        case ("all", "delete"), ("all-namespaces", "delete"): .rejected(default: "false", reason: onlyFiles)
+        case ("all-namespaces", "delete"): .rejected(default: "false", reason: onlyFiles)
         case ("field-selector", "delete"), ("raw", "delete"): .rejected(default: "", reason: onlyFiles)
         case ("interactive", "delete"):
             .rejected(default: "false", reason: "the command asks no questions: check with --dry-run=server first")

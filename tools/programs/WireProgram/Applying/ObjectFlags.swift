@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandSupport
 import KubeClient
 import Manifests
+import Posix
 import Wire
 
 /// The flags with which `apply`, `diff` and `delete` name objects and a cluster.
@@ -13,11 +14,23 @@ struct ObjectFlags: ParsableArguments {
 
     /// Reads all files, and then runs `body` with a connection.
     ///
-    /// - Parameter allowsNone: Whether the files may have no object. The selector may always match none.
-    func connect(needsBulkService: Bool = false, allowsNone: Bool = false, _ body: (PlacedObjects) async throws -> Void)
-        async throws
-    {
-        let manifests: [Manifest] = try await selected(allowsNone: allowsNone)
+    /// - Parameters:
+    ///   - allowsNone: Whether the files may have no object. The selector may always match none.
+    ///   - stopsAtForeignDocument: Whether a document of another tool fails the command before `body`, or after it.
+    func connect(
+        needsBulkService: Bool = false, allowsNone: Bool = false, stopsAtForeignDocument: Bool = false,
+        _ body: (PlacedObjects) async throws -> Void
+    ) async throws {
+        let labels: LabelSelector
+        do throws(SelectorError) { labels = try LabelSelector(parsing: selector) } catch {
+            throw CommandError(.usage, "--selector: \(error)")
+        }
+        let (all, foreign) = try await input.read(
+            allowsNone: allowsNone, stopsAtForeignDocument: stopsAtForeignDocument)
+        for error in foreign { LogOutput.writeLine("\(MartletWire.name): \(error)") }
+        let manifests: [Manifest] = try all.filter { manifest in
+            try labels.isEverything || labels.matches(manifest.tree().map("metadata", "labels"))
+        }
         let kubeconfig: Kubeconfig
         do throws(KubeconfigError) { kubeconfig = try await cluster.load() } catch {
             throw CommandError(.usage, "\(error)")
@@ -30,18 +43,10 @@ struct ObjectFlags: ParsableArguments {
             try await body(
                 PlacedObjects(
                     cluster: connection, manifests: manifests.map { scopes.placed($0, in: namespace) }, scopes: scopes,
-                    namespace: namespace, isNamespaceNamed: cluster.namespace != nil))
+                    namespace: namespace, isNamespaceNamed: cluster.namespace != nil,
+                    hasForeignDocuments: !foreign.isEmpty))
         }
-    }
-
-    private func selected(allowsNone: Bool) async throws -> [Manifest] {
-        let labels: LabelSelector
-        do throws(SelectorError) { labels = try LabelSelector(parsing: selector) } catch {
-            throw CommandError(.usage, "--selector: \(error)")
-        }
-        return try await input.manifests(allowsNone: allowsNone).filter { manifest in
-            try labels.isEverything || labels.matches(manifest.tree().map("metadata", "labels"))
-        }
+        guard foreign.isEmpty else { throw ExitCode.failure }
     }
 }
 
@@ -53,6 +58,8 @@ struct PlacedObjects {
     /// Of objects that name none.
     let namespace: String
     let isNamespaceNamed: Bool
+    /// Such a document may be a damaged manifest, whose object must not be pruned.
+    let hasForeignDocuments: Bool
 
     /// Has rejected the objects whose namespace is invalid.
     func submission(_ settings: WriteSettings) -> Submission {

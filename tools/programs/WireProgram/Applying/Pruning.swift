@@ -29,21 +29,35 @@ enum Pruning {
     }
 
     /// Returns what a client-side apply has written, in the namespaces of the command and outside of namespaces.
+    ///
+    /// As in kubectl, the search ends at the first kind that the user may not list, and namespaced kinds come first.
     static func candidates(of kinds: [ObjectIdentity], matching selector: String, near applied: PlacedObjects)
-        async throws -> [ValueMap]
+        async throws -> (objects: [ValueMap], denial: String?)
     {
         let cluster: Cluster = applied.cluster
         let named: [String] = applied.isNamespaceNamed ? [applied.namespace] : []
         let namespaces: [String] = Set(named + applied.manifests.map(\.identity.namespace)).subtracting([""]).sorted()
         let found = try await cluster.resources(ofKinds: Set(kinds))
+        let resources: [APIResource] = try kinds.compactMap { try found[$0]?.get() }
         var lists: [(APIResource, String)] = []
-        for resource in try kinds.compactMap({ try found[$0]?.get() }) {
-            lists += (resource.isNamespaced ? namespaces : [""]).map { (resource, $0) }
+        for namespace in namespaces + [""] {
+            lists += resources.filter { $0.isNamespaced != namespace.isEmpty }.map { ($0, namespace) }
         }
-        let objects: [[ValueMap]] = try await Cluster.concurrently(lists) { list in
-            try await cluster.list(list.0, namespace: list.1, selector: selector)
+        let results: [Result<[ValueMap], APIError>] = try await Cluster.concurrently(lists) { list in
+            do {
+                return .success(try await cluster.list(list.0, namespace: list.1, selector: selector))
+            } catch let error as APIError where error.code == 403 { return .failure(error) }
         }
-        return objects.joined().filter { $0[at: "metadata", "annotations", FieldTakeover.annotation] != nil }
+        var objects: [ValueMap] = []
+        for result in results {
+            switch result {
+            case .success(let listed):
+                objects += listed.filter { $0[at: "metadata", "annotations", FieldTakeover.annotation] != nil }
+            case .failure(let error):
+                return (objects, "pruning is incomplete: \(error.message) (name the kinds with --prune-allowlist)")
+            }
+        }
+        return (objects, nil)
     }
 
     /// Returns the candidates that are not among the applied objects.

@@ -30,9 +30,9 @@ struct Apply: AsyncParsableCommand {
             valueName: "mode"))
     var fieldValidation: FieldValidation? = nil
     @Option(
-        defaultAsFlag: DryRun.server, parsing: .next,
+        defaultAsFlag: DryRun.client, parsing: .next,
         help: ArgumentHelp(
-            "With server, the server checks the objects and stores nothing. With client, they are not sent.",
+            "With server, the server checks the objects and stores nothing. With client or no value, they are not sent.",
             valueName: "mode"))
     var dryRun: DryRun? = nil
     @Flag(help: "Apply all objects on the server, or none if one is rejected. Needs Martlet's bulk service.")
@@ -70,8 +70,8 @@ struct Apply: AsyncParsableCommand {
         if atomic, flags.prune {
             throw ValidationError("--prune is not a part of an --atomic batch: remove one of them")
         }
-        if dryRun == .client, flags.serverSide == true {
-            throw ValidationError("--dry-run=client does not work with --server-side: use --dry-run=server")
+        if dryRun == .client, atomic || flags.isServerSide {
+            throw ValidationError("a client dry run does not work with a server-side apply: use --dry-run=server")
         }
     }
 
@@ -79,7 +79,9 @@ struct Apply: AsyncParsableCommand {
 
     /// - Parameter isQuiet: Whether a summary on standard error replaces the output.
     func apply(isQuiet: Bool) async throws {
-        try await flags.objects.connect(needsBulkService: atomic) { try await apply($0, isQuiet: isQuiet) }
+        try await flags.objects.connect(needsBulkService: atomic, stopsAtForeignDocument: atomic || isQuiet) {
+            try await apply($0, isQuiet: isQuiet)
+        }
     }
 
     private func apply(_ objects: PlacedObjects, isQuiet: Bool) async throws {
@@ -104,15 +106,17 @@ struct Apply: AsyncParsableCommand {
         }
         try application.submission.report(withSummary: isQuiet)
         var documents: [[[UInt8]]] = [application.objects.map { $0.after?.object ?? $0.manifest.bytes }]
-        guard flags.prune else {
+        guard flags.prune, !objects.hasForeignDocuments else {
             return try format.write(documents: documents, showsManagedFields: showManagedFields)
         }
-        let pruned: Submission = try await prune(application.obsolete(), from: objects, settings.dryRun)
+        let (obsolete, denial) = try await application.obsolete()
+        let pruned: Submission = await prune(obsolete, from: objects, settings.dryRun)
         let gone: [Manifest] = pruned.accepted.map { pruned.manifests[$0.index] }
         documents += gone.map { [$0.bytes] }
         try format.write(lines: gone.map { ($0.identity, "\($0.identity.reference) pruned\(settings.dryRun.note)") })
         try format.write(documents: documents, showsManagedFields: showManagedFields)
         try pruned.report()
+        if let denial { throw CommandError(denial) }
         guard !settings.isDryRun else { return }
         try await application.applySet?.record(keepingFormer: false)
         if wait { try await pruning.wait(for: pruned, in: objects.cluster) }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandSupport
+import FoundationEssentials
 import KubeClient
 import Manifests
 import OfflineValidation
@@ -18,7 +19,8 @@ struct ClusterDiff: AsyncParsableCommand {
                 martlet-wire diff -n shop -k overlays/prod --prune --applyset shop
 
             -n and kubectl's other global flags work as for `apply`. The exit status is 0 without changes, 1 with \
-            changes, and 2 after an error, such as a rejected object.
+            changes, and 2 after an error, such as a rejected object. An unknown field is only a warning. \
+            KUBECTL_EXTERNAL_DIFF is not supported, and must be unset or empty.
             """)
 
     static let failure: ExitCode = ExitCode(2)
@@ -26,6 +28,14 @@ struct ClusterDiff: AsyncParsableCommand {
     @OptionGroup var flags: ApplyFlags
     @Option(name: [.customShort("o"), .customLong("output")], help: "Output format.")
     var format: DiffReport.Format = .text
+
+    func validate() throws {
+        guard ProcessInfo.processInfo.environment["KUBECTL_EXTERNAL_DIFF", default: ""].isEmpty else {
+            throw ValidationError(
+                "KUBECTL_EXTERNAL_DIFF is not supported, because fields are compared, not files: "
+                    + "unset it, or use kubectl diff")
+        }
+    }
 
     func run() async throws {
         var hasChanges: Bool = false
@@ -37,11 +47,14 @@ struct ClusterDiff: AsyncParsableCommand {
 
     /// Returns whether there are changes.
     private func compare(_ objects: PlacedObjects) async throws -> Bool {
+        var settings: WriteSettings = flags.settings(for: objects, dryRun: .server)
+        settings.fieldValidation = .warn
         let application = try await Application(
-            of: objects, flags, flags.settings(for: objects, dryRun: .server), compares: true,
-            revise: Self.withoutSecrets)
+            of: objects, flags, settings, compares: true, revise: Self.withoutSecrets)
+        let (obsolete, denial) = try await application.obsolete()
+        if let denial { LogOutput.writeLine("warning: \(denial)") }
         let changes: [ClusterChange] =
-            try await application.objects.compactMap(Self.change) + application.obsolete().map(ClusterChange.removed)
+            try application.lastVersions.compactMap(Self.change) + obsolete.map(ClusterChange.removed)
         let report = DiffReport(changes, in: objects.cluster.kubeconfig.authority)
         try OutputFile.write(Array(report.rendered(as: format).utf8), to: "-")
         try application.submission.report()

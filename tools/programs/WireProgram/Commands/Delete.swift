@@ -21,8 +21,10 @@ struct Delete: AsyncParsableCommand {
     @OptionGroup var objects: ObjectFlags
     @Option(
         defaultAsFlag: true, parsing: .next,
-        help: ArgumentHelp("Accept that an object does not exist. (default: only with -l)", valueName: "bool"))
+        help: ArgumentHelp("Accept that an object does not exist. (default: only with -l or --all)", valueName: "bool"))
     var ignoreNotFound: Bool? = nil
+    @Flag(help: "The same as --ignore-not-found. As in kubectl, only the objects of the files are deleted.")
+    var all: Bool = false
     @Option(
         defaultAsFlag: true, parsing: .next,
         help: ArgumentHelp("With false, do not wait for finalizers and for pods to stop.", valueName: "bool"))
@@ -33,9 +35,9 @@ struct Delete: AsyncParsableCommand {
     @Flag(help: "Remove pods at once, although their containers may still run.")
     var force: Bool = false
     @Option(
-        defaultAsFlag: DryRun.server, parsing: .next,
+        defaultAsFlag: DryRun.client, parsing: .next,
         help: ArgumentHelp(
-            "With server, the server checks the requests and deletes nothing. With client, they are not sent.",
+            "With server, the server checks the requests and deletes nothing. With client or no value, they are not sent.",
             valueName: "mode"))
     var dryRun: DryRun? = nil
     @Option(name: .shortAndLong, help: ArgumentHelp("With name, print only the names.", valueName: "format"))
@@ -43,6 +45,7 @@ struct Delete: AsyncParsableCommand {
 
     func validate() throws {
         guard ["", "name"].contains(output) else { throw ValidationError("--output takes only name, not \(output)") }
+        if all, !objects.selector.isEmpty { throw ValidationError("--all conflicts with --selector") }
         if now, flags.gracePeriod != -1 { throw ValidationError("--now conflicts with --grace-period") }
         if force, now || flags.gracePeriod > 0 {
             throw ValidationError("--force conflicts with --now, and with a --grace-period above 0")
@@ -51,7 +54,7 @@ struct Delete: AsyncParsableCommand {
 
     private var deletion: Deletion {
         var deletion: Deletion = flags.deletion
-        deletion.ignoresMissing = ignoreNotFound ?? !objects.selector.isEmpty
+        deletion.ignoresMissing = ignoreNotFound ?? (all || !objects.selector.isEmpty)
         // As in kubectl, only --force skips the kubelet's confirmation.
         if now || flags.gracePeriod == 0 { deletion.gracePeriodSeconds = 1 }
         if force { deletion.gracePeriodSeconds = 0 }
