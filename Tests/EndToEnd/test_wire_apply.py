@@ -56,7 +56,8 @@ def test_it_takes_over_only_what_client_side_apply_has_written(place):
     place.kubectl("apply", "-f", "-", stdin=settings(a="1", b="1", c="1"))
     place.kubectl("patch", "configmap", "settings", "-p", '{"data": {"d": "1"}}')
     assert 'conflict with "kubectl-patch"' in place.apply(settings(a="2", d="2"), "--server-side", status=1)
-    foreseen = json.loads(place.output(settings(a="2", b="1"), "--server-side", "--dry-run", "-o", "json"))["data"]
+    printed = place.output(settings(a="2", b="1"), "--server-side", "--dry-run=server", "-o", "json")
+    foreseen = json.loads(printed)["data"]
     assert place.data() == {"settings": {"a": "1", "b": "1", "c": "1", "d": "1"}}
     place.apply(settings(a="2", b="1"), "--server-side")
     assert place.data() == {"settings": foreseen} == {"settings": {"a": "2", "b": "1", "d": "1"}}
@@ -203,7 +204,7 @@ def test_an_atomic_apply_takes_over_all_objects_or_none(plane, flags):
     message = place.apply(joined(edit, settings("Four")), "--atomic", *flags, status=1)
     assert len(message.splitlines()) == 2 and "0 of 4 objects applied" in message
     lines = "configmap/one configured\nconfigmap/two configured\nconfigmap/three created\n"
-    assert place.output(edit, "--atomic", *flags, "--dry-run") == lines.replace("\n", " (server dry run)\n")
+    assert place.output(edit, "--atomic", *flags, "--dry-run=server") == lines.replace("\n", " (server dry run)\n")
     assert [one for one in place.state("configmaps") if one in before] == before
     assert place.output(edit, "--atomic", *flags) == lines
     assert place.data() == {name: {"a": "2"} for name in ("one", "two", "three")}

@@ -195,6 +195,17 @@ def test_a_named_manager_removes_no_fields_of_another_one_unasked(place):
     assert place.data() == {"settings": {"a": "1", "c": "1"}}
 
 
+def test_a_named_manager_changes_and_adds_to_the_fields_of_another_one(kubeconfig):
+    alone, mixed = pair(kubeconfig, "renamed")
+    judge(alone, mixed, joined(settings(a="1"), web("env: [{name: A}]")))
+    edit = joined(settings(a="2", b="1"), web("env: [{name: B}, {name: A, value: a}]"))
+    assert "data.b" in mixed.output(edit, "--field-manager=ci", command="diff", status=1)
+    assert "would remove the fields" in mixed.apply(web("env: [{name: B}]"), "--field-manager=ci", status=1)
+    assert judge(alone, mixed, edit, "--field-manager=ci") == 0
+    assert judge(alone, mixed, settings(b="2"), "--field-manager=ci") == 0
+    assert mixed.data() == {"settings": {"b": "2"}}
+
+
 def test_an_object_of_a_server_side_apply_can_be_pruned_by_its_labels(place):
     def labeled(name, data):
         return manifest("ConfigMap", name, f"  labels: {{own: {place.name}}}\ndata: {data}")

@@ -417,7 +417,58 @@ def test_diff_shows_pruned_objects_and_those_of_new_namespaces_and_kinds(place):
     assert wire("--kubeconfig", place.kubeconfig, "diff", "-f-", source=inner).returncode == 2
 
 
+def test_diff_warns_about_an_unknown_field(place):
+    for known, unknown in ((settings(), settings() + "bogus: 1"), (boat(), boat(spec="{bogus: 1}"))):
+        place.apply(known)
+        expected = place.kubectl.run("diff", "-f", "-", stdin=unknown)
+        said = place.apply(unknown, command="diff", status=expected.returncode)
+        assert expected.returncode < 2 and "bogus" in expected.stderr and re.search("warning: .*bogus", said)
+
+
+def test_diff_compares_the_last_definition_of_an_object(place):
+    one, two = settings(a="1"), settings(a="2")
+    assert place.output(joined(one, two), command="diff", status=1).count("ConfigMap") == 1
+    for flags in ((), SERVER_SIDE):
+        place.apply(joined(one, two), *flags)
+        for text, status in ((joined(one, two), 0), (joined(two, one), 1)):
+            assert place.kubectl.run("diff", *flags, "-f", "-", stdin=text).returncode == status
+            assert ('+   data.a: "1"' in place.output(text, *flags, command="diff", status=status)) == status
+
+
+def test_diff_rejects_an_external_program(place, monkeypatch):
+    for program, status in (("true", 2), ("", 1)):
+        monkeypatch.setenv("KUBECTL_EXTERNAL_DIFF", program)
+        done = wire("--kubeconfig", place.kubeconfig, "-n", place.name, "diff", "-f-", source=settings())
+        assert done.returncode == status and ("KUBECTL_EXTERNAL_DIFF is not supported" in done.stderr) == bool(program)
+
+
+def test_a_tenant_prunes_in_the_namespace(place, twin):
+    for namespace in (place, twin):
+        kinds = "cm,ep,pvc,po,rc,secrets,svc,jobs,cj,ing,ds,deploy,rs,sts"
+        namespace.kubectl("create", "role", "tenant", "--verb=*", f"--resource={kinds}")
+        namespace.kubectl("create", "rolebinding", "tenant", "--role=tenant", "--user=tenant")
+        namespace.kubectl("apply", "-f", "-", stdin=joined(labeled("a", "own"), labeled("b", "own")))
+        eventually(lambda one=namespace: one.kubectl.run("get", "configmaps", "--as=tenant").returncode == 0)
+    flags = ("--as=tenant", "--prune", "-lstep=own")
+    text = labeled("a", "own")
+    assert f"{twin.name}.b" in twin.kubectl.run("diff", *flags, "-f", "-", stdin=text).stdout
+    assert f"- ConfigMap {place.name}/b (pruned)" in place.output(text, *flags, command="diff", status=1)
+    assert "configmap/b pruned" in judged(place, twin, "apply", text, *flags)
+    assert list(place.data()) == list(twin.data()) == ["a"]
+    assert twin.kubectl.run("diff", *flags, "-f", "-", stdin=text).returncode == 0
+    assert "warning: pruning is incomplete" in place.apply(text, *flags, command="diff")
+
+
 # Delete
+
+
+def test_delete_all_removes_only_the_objects_of_the_files(place, twin):
+    for namespace in (place, twin):
+        namespace.kubectl("apply", "-f", "-", stdin=joined(settings("a"), settings("other")))
+    for flags in (("-la!=b",), ("--all=false", "--dry-run=server"), (), (), ("--ignore-not-found=false",)):
+        judged(place, twin, "delete", settings("a"), "--all", *flags)
+        assert place.data() == twin.data()
+    assert list(place.data()) == ["other"]
 
 
 def test_delete_prints_and_exits_as_kubectl(place, twin):
@@ -507,9 +558,8 @@ def test_delete_removes_no_other_object_than_the_named_one(kubeconfig, metadata)
 
 def test_a_damaged_directory_fails_as_in_kubectl_and_changes_nothing(place, tmp_path):
     place.apply(settings(a="1"))
-    for index, damage in enumerate(
-        ["\0GITCRYPT\0", "404: Not Found", "data: {a: b}", "kind: [", "$ANSIBLE_VAULT;1.1\n6162"]
-    ):
+    damages = ["\0GITCRYPT\0", "{kind: Secret, data: {a: b}}", "kind: [", "$ANSIBLE_VAULT;1.1\n6162"]
+    for index, damage in enumerate(damages):
         folder = tmp_path / str(index)
         write(folder, {"a.yaml": settings(a="2"), "b.yaml": damage})
         for command in ("apply", "diff", "delete"):
@@ -519,7 +569,38 @@ def test_a_damaged_directory_fails_as_in_kubectl_and_changes_nothing(place, tmp_
     assert place.data() == {"settings": {"a": "1"}}
 
 
+def test_a_file_of_another_tool_fails_the_command_but_not_the_objects(place, twin, tmp_path):
+    for index, stray in enumerate(["replicaCount: 1", "404: Not Found", "data: {a: b}"]):
+        folder = tmp_path / str(index)
+        write(folder, {"a.yaml": settings("a"), "values.yaml": stray, "z.yaml": settings("z")})
+        for command, left in (("diff", []), ("apply", ["a", "z"]), ("delete", [])):
+            done = place.run("-f", folder, command=command)
+            assert done.returncode == twin.kubectl.run(command, "-f", str(folder)).returncode == FAILURE[command]
+            assert b"values.yaml" in done.stderr and list(place.data()) == list(twin.data()) == left
+    assert b"values.yaml" in place.run("-f", folder, "--atomic").stderr and not place.data()
+    assert "standard input" in place.apply(stray, command="delete", status=1)
+    # The file may be what is left of a manifest.
+    for flags in (PRUNE, ("--prune", "--all", "--prune-allowlist=core/v1/Secret")):
+        place.apply(joined(settings("a"), manifest("Secret", "old")), *flags)
+        assert place.run("-f", folder, *flags).returncode == 1
+        assert b"pruned" not in place.run("-f", folder, *flags, command="diff").stdout
+        assert "secret/old pruned" in place.output(settings("a"), *flags)
+        place.kubectl("delete", "secrets,configmaps", "--all")
+
+
 # Command lines of scripts
+
+
+def test_a_dry_run_without_a_value_sends_nothing(place, twin):
+    frozen = settings(a="1") + "immutable: true"
+    for namespace in (place, twin):
+        namespace.kubectl("apply", "-f", "-", stdin=frozen)
+    text = joined(settings(a="2"), settings("new"))
+    assert judged(place, twin, "apply", text, "--dry-run", "--validate").count(" (dry run)\n") == 2
+    assert judged(place, twin, "delete", frozen, "--dry-run").endswith(" (dry run)\n")
+    for flag in ("--server-side", "--force-conflicts", "--atomic"):
+        assert "use --dry-run=server" in place.apply(text, flag, "--dry-run", status=1)
+    assert place.data() == {"settings": {"a": "1"}}
 
 
 @needs_renderers
@@ -582,7 +663,7 @@ def test_a_version_that_the_new_definition_lacks_is_rejected(place):
 
 #: Flags with a value other than their default, and what else they need. Those that are not here must be rejected.
 WORKING = {
-    ("apply", "--all"): ["--all"],
+    "--all": ["--all"],
     "--prune-allowlist": ["--prune-allowlist", "core/v1/Secret"],
     "--record": ["--record"],
     "--applyset": ["--applyset=shop", "--prune"],

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Manifests
 
 /// kubectl's flags for the objects to apply.
