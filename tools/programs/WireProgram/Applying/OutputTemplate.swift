@@ -59,13 +59,12 @@ struct OutputTemplate: Equatable {
 
     /// Reads to the next closing brace that is not in quotes.
     private static func action(_ rest: inout Substring) throws -> Substring {
-        var text: Substring = ""
+        let whole: Substring = rest
         var quote: Character?
-        while let character = rest.popFirst() {
-            if quote == nil, character == "}" { return text }
-            text.append(character)
-            if character == "\\", let escaped = rest.popFirst() {
-                text.append(escaped)
+        while case let position = rest.startIndex, let character = rest.popFirst() {
+            if quote == nil, character == "}" { return whole[..<position] }
+            if character == "\\" {
+                rest = rest.dropFirst()
             } else if let opening = quote, character == opening {
                 quote = nil
             } else if quote == nil, character == "\"" || character == "'" {
