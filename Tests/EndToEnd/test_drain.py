@@ -263,10 +263,9 @@ def test_drains_of_two_nodes_take_one_pod_of_a_workload_at_a_time(site: Site) ->
 
 
 def test_pods_stay_for_a_budget_and_for_lack_of_room(site: Site) -> None:
-    with site.only_node() as node:
-        site.kubectl("label", "node", node, "pool=only", "--overwrite")
-        site.serve(["web"], spec={"nodeSelector": {"pool": "only"}})
-        site.run("db", "100m", kind="statefulsets")
+    [node] = site.only_nodes(1)
+    site.serve(["web"])
+    site.run("db", "100m", kind="statefulsets")
     site.kubectl("create", "poddisruptionbudget", "db", "--selector=app=db", "--min-available=1")
     eventually(lambda: site.must("GET", f"{BUDGETS}/db")["status"]["currentHealthy"] == 1)
     before = site.places()
@@ -494,6 +493,63 @@ def test_the_plan_lists_the_downtime_of_pinned_pods(site: Site) -> None:
     assert plan["downtime"] == ["Deployment default/web", "Service default/web", "StatefulSet default/db"]
     done = site.martlet("drain", *nodes[:2], "--yes", "--probation=0s")
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_plan_lists_the_downtime_of_a_pod_whose_selector_matches_only_its_node(site: Site) -> None:
+    node = site.only_nodes(2)[0]
+    site.kubectl("label", "node", node, "ingress-ready=true", "--overwrite")
+    site.put("web", [node], spec={"nodeSelector": {"ingress-ready": "true"}})
+    plan = json.loads(site.martlet("drain", node, "--dry-run", "--json").stdout)
+    assert plan["downtime"] == ["Deployment default/web", "Service default/web"] and plan["waitsFor"] == []
+    done = site.martlet("drain", node, "--yes")
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_pods_that_share_a_read_write_once_claim_leave_together(site: Site) -> None:
+    node = site.only_nodes(2)[0]
+    size = {"storage": "1Gi"}
+    common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+    volume = common | {"capacity": size, "nfs": {"server": "127.0.0.1", "path": "/"}}
+    site.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": "shared"}, "spec": volume})
+    claims = "/api/v1/namespaces/default/persistentvolumeclaims"
+    claim = common | {"volumeName": "shared", "resources": {"requests": size}}
+    site.must("POST", claims, {"metadata": {"name": "shared"}, "spec": claim})
+    eventually(lambda: site.must("GET", f"{claims}/shared")["status"]["phase"] == "Bound")
+    spec = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "shared"}}]}
+    site.put("web", [node] * 2, spec=spec)
+    site.put("cron", [node], spec=spec)
+    plan = json.loads(site.martlet("drain", node, "--dry-run", "--json").stdout)
+    titles = [f"{kind} default/{name}" for kind in ("Deployment", "Service") for name in ("cron", "web")]
+    assert plan["downtime"] == titles
+    # A drain that awaited a replacement would not end.
+    done = site.martlet("drain", node, "--yes", "--probation=1h")
+    assert done.returncode == 0 and "3 of 3 pods removed" in done.stdout, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("kind", ["deployments", "replicasets"])
+def test_as_many_pods_move_at_once_as_the_budget_allows(site: Site, kind: str) -> None:
+    nodes = site.only_nodes(2)
+    site.put("web", nodes[:1] * 8, "100m", kind)
+    site.kubectl("create", "poddisruptionbudget", "web", "--selector=app=web", "--max-unavailable=50%")
+    eventually(lambda: site.must("GET", f"{BUDGETS}/web")["status"]["disruptionsAllowed"] == 4)
+    drain = site.start("drain", nodes[0], "--probation=8s")
+    eventually(lambda: site.places()["web", nodes[1]] >= 4)
+    new = [pod["metadata"]["creationTimestamp"] for pod in site.pods() if pod["spec"].get("nodeName") == nodes[1]]
+    times = sorted(map(datetime.datetime.fromisoformat, new))
+    assert times[3] - times[0] < datetime.timedelta(seconds=3 * 8), "the pods have moved one at a time"
+    output = drain.communicate(timeout=PATIENCE_SECONDS)[0]
+    assert drain.returncode == 0 and "No downtime was observed" in output, output
+
+
+@pytest.mark.parametrize("flag", ["--probation=2s", "--allow-downtime"])
+def test_a_drain_succeeds_and_says_so_if_a_replacement_returns_to_the_node(site: Site, flag: str) -> None:
+    node = site.only_nodes(1)[0]
+    spec = {"tolerations": [{"operator": "Exists"}], "nodeSelector": {"kubernetes.io/hostname": node}}
+    site.run("operator", "100m", kind="deployments", spec=spec,
+             annotations={"simulated.martlet.dev/termination-delay": "5s"})
+    done = site.martlet("drain", node, "--yes", flag)
+    assert done.returncode == 0 and "1 of 1 pod removed" in done.stdout, done.stdout + done.stderr
+    assert f"Node {node} is not empty" in done.stdout and "since the cordon" in done.stdout
 
 
 def test_the_plan_and_the_result_list_a_lost_majority(site: Site) -> None:

@@ -172,7 +172,7 @@ class Trial:
             return is_stalled or one.can_surge and self.story.may_lack_extra_pod(one)
 
         is_awaited = workload.is_broken and any(not is_serving(one) and "nodeName" in one["spec"] for one in new)
-        if is_awaited or workload.tie == "disk":
+        if is_awaited:
             found.add("downtime")
         is_needed = len(self.ours.serving({"app": workload.name})) <= max(1, workload.majority)
         if is_needed and may_stay_incomplete(workload) and not self.is_listed(workload.kind, workload.name):

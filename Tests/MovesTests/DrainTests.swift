@@ -32,6 +32,9 @@ struct DrainTests {
             try await world.add(workload, on: (0..<replicas).map { "n\($0)" })
             if replicas > 1, random.chance(permille: 400) { workload.minAvailable = replicas - 1 }
         }
+        let wide = try ModelWorkload("wide", cpu: "100m")
+        try await world.add(wide, on: ["n0", "n0", "n0", "n1", "n1", "n2"].dropLast(random.below(4)))
+        try wide.setRollingUpdate(maxSurge: random.below(2) * 3, maxUnavailable: 1 + random.below(6))
         return world
     }
 
@@ -139,6 +142,36 @@ struct DrainTests {
         #expect(web.nodes == ["n1", "n2"] && world.outages == [])
     }
 
+    @Test(
+        "moves as many pods at once as the Deployment allows, but not all",
+        arguments: [(1, 0, 1), (3, 0, 3), (0, 1, 1), (0, 4, 4), (2, 4, 4), (9, 0, 7), (0, 9, 7)])
+    func pace(maxSurge: Int, maxUnavailable: Int, expected: Int) async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        let web = try await world.add(ModelWorkload("web", cpu: "100m"), on: Array(repeating: "n0", count: 8))
+        try web.setRollingUpdate(maxSurge: maxSurge, maxUnavailable: maxUnavailable)
+        world.startPermille = 0
+        let drain: ModelCommand = world.drain("n0")
+        try await world.run(seconds: 30)
+        #expect(web.nodes.count { $0 == "n1" } == expected)
+        world.startPermille = 400
+        try await world.run(seconds: 300) { _ in
+            #expect(web.readyPods.count >= (maxSurge > 0 ? 8 : 8 - expected))
+            return drain.isOver
+        }
+        try await world.finish()
+        let named: [Substring] = drain.output.compactMap { $0.split(separator: "replaced by ").dropFirst().first }
+        #expect(drain.hasSucceeded && named.count >= expected && Set(named).count == named.count)
+    }
+
+    @Test("succeeds if a replacement tolerates the cordon and returns, and lists it", arguments: [false, true])
+    func returningReplacement(allowsDowntime: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 1)
+        try await world.add(ModelWorkload("web", spec: "tolerations: [{operator: Exists}],"), on: ["n0"])
+        let drain: ModelCommand = world.drain("n0", allowsDowntime: allowsDowntime)
+        try await world.finish()
+        #expect(drain.hasSucceeded && drain.result?.pods.map(\.isLate) == [false, true])
+    }
+
     @Test("does not wait for a surge that has no room, if another pod is proven")
     func impossibleSurge() async throws {
         let world = try RebalancingWorld(nodes: 3)
@@ -162,14 +195,14 @@ struct DrainTests {
     @Test(
         "lists the downtime of pods that are confined to its node, and ends",
         arguments: [
-            "nodeSelector: {kubernetes.io/hostname: n0},",
+            "nodeSelector: {kubernetes.io/hostname: n0},", "nodeSelector: {topology.kubernetes.io/zone: z0},",
             "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: "
                 + "[{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [n0, gone]}]}]}}},",
             "affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
                 + "[{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}]}},",
         ], [1, 3])
     func confined(spec: String, replicas: Int) async throws {
-        let world = try RebalancingWorld(nodes: 2)
+        let world = try RebalancingWorld(nodes: 2, zones: 2)
         try await world.add(ModelWorkload("web", cpu: "100m", spec: spec), on: Array(repeating: "n0", count: replicas))
         let drain: ModelCommand = world.drain("n0")
         #expect(try await world.run(seconds: 200) { _ in drain.hasSucceeded })

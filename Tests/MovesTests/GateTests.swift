@@ -44,11 +44,23 @@ struct GateTests {
         #expect(obstacle(pod("third", .unschedulable("no room"), isNew: true), isSettling: true) == nil)
     }
 
-    @Test("keeps a pod whose replacement could not start while other pods stay on its node")
-    func tie() {
-        var gate: Gate = gate(replicas: 2, [pod("second")])
-        gate.tie = "it shares a claim"
-        #expect(gate.obstacle == .tied("it shares a claim"))
+    @Test("awaits no replacement of a confined pod, but still needs consent to its downtime")
+    func confined() {
+        var gate: Gate = gate(replicas: 2, [pod("second", .starting, isNew: true)])
+        gate.pace = nil
+        #expect(gate.obstacle == .needed(by: "web", unschedulability: nil))
+        gate.acceptedDowntime = ["web"]
+        #expect(gate.obstacle == nil)
+    }
+
+    @Test("begins moves and evictions up to the pace, and the last pod's alone", arguments: 0...5)
+    func pace(starting: Int) {
+        let others: [PodState] = (0..<5).map { pod("p\($0)", $0 < starting ? .starting : .settled, isNew: true) }
+        var gate: Gate = gate(replicas: 6, others)
+        gate.pace = MovePace(surgesMax: 4, unavailableMax: 2)
+        #expect((gate.obstacleInWorkload == nil) == (starting < 4) && (gate.obstacle == nil) == (starting < 2))
+        gate.pace = MovePace(surgesMax: 9, unavailableMax: 9)
+        #expect((gate.obstacleInWorkload == nil) == (starting < 5))
     }
 
     @Test("does not wait for the pods of a scale-up")
@@ -84,6 +96,7 @@ struct GateTests {
             let count: Int = random.below(others.count + 1)
             var gate: Gate = gate(replicas: 1 + random.below(5), Array(others.prefix(count)))
             gate.foreignPods = Array(others.dropFirst(count))
+            gate.pace = random.pick([nil, MovePace(), MovePace(surgesMax: 3), MovePace(unavailableMax: 9)])
             gate.provenMin = random.pick([1, gate.replicas / 2 + 1])
             let endpoints: [PodState] = others.filter { _ in random.chance(permille: 700) }
             gate.dependents = [Dependent(title: Self.service, others: endpoints.map(\.name))]

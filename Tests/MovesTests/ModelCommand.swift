@@ -30,7 +30,9 @@ final class ModelCommand: CommandedCluster {
 
     var isOver: Bool { result != nil || isKilled }
     /// Whether its exit status is 0.
-    var hasSucceeded: Bool { result.map { $0.failure == nil && $0.pods.allSatisfy(\.hasLeft) } ?? false }
+    var hasSucceeded: Bool {
+        result.map { $0.failure == nil && $0.pods.allSatisfy { $0.hasLeft || $0.isLate } } ?? false
+    }
 
     func hasSaid(_ text: String) -> Bool { output.contains { $0.contains(text) } }
 

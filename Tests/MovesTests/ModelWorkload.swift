@@ -90,6 +90,16 @@ final class ModelWorkload {
         change(pod: name) { $0.metadata.deletionTimestamp = now + .seconds(30) }
     }
 
+    func setRollingUpdate(maxSurge: Int, maxUnavailable: Int) throws {
+        let text = """
+            apiVersion: apps/v1
+            kind: Deployment
+            spec: {strategy: {rollingUpdate: {maxSurge: \(maxSurge), maxUnavailable: \(maxUnavailable)}}}
+            """
+        let other = AppsV1.Deployment(unchecked: try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object)
+        changeSpec { $0.strategy = other.spec.strategy }
+    }
+
     /// Runs each controller once, and returns whether they had a reason to.
     func reconcile(_ status: MartletSchedulingV1.RebalanceStatus?, now: Timestamp) throws -> Bool {
         guard isDirty || stale != nil else { return false }

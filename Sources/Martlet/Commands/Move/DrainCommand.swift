@@ -22,7 +22,7 @@ struct DrainCommand: AsyncParsableCommand {
             A pod waits while its eviction would cause downtime that the plan has not listed, and the drain says \
             why. With --allow-downtime, the command works as kubectl drain does.
 
-            Ctrl-C undoes the open moves. The exit status is 1 if a pod stays.
+            Ctrl-C undoes the open moves. The exit status is 1 if a pod from before the cordon stays.
             """)
 
     @Argument(help: ArgumentHelp("Nodes to drain.", valueName: "node")) var nodes: [String] = []

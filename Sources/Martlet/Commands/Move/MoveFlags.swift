@@ -84,7 +84,7 @@ struct MoveFlags: ParsableArguments {
             try output.line(text.json(report, outcome))
             try output.flush()
         }
-        if outcome == .declined || report.failure != nil || !report.remaining(after: outcome).isEmpty {
+        if outcome == .declined || report.failure != nil || !report.remaining(after: outcome).allSatisfy(\.isLate) {
             throw ExitCode.failure
         }
     }

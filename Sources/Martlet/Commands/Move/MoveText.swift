@@ -94,7 +94,8 @@ struct MoveText: Sendable {
             : ["These nodes are empty\(cordons ? " and cordoned" : ""): \(report.freedNodes.joined(separator: " "))"]
         if report.pods.isEmpty, !isDrain, report.occupiedNodes.isEmpty { return cordons ? freed : [] }
         let remaining: [MoveReport.Pod] = report.remaining(after: outcome)
-        let left = "\(report.pods.count - remaining.count) of \(report.pods.count.counting("pod")) removed"
+        let due: [MoveReport.Pod] = report.pods.filter { !$0.isLate }
+        let left = "\(due.count(where: \.hasLeft)) of \(due.count.counting("pod")) removed"
         let count: Int = report.freedNodes.count { !report.emptyNodes.contains($0) }
         let occupied = report.occupiedNodes.filter { node in !remaining.contains { $0.from == node.name } }
         var lines: [String] = ["", goal == .pack ? "\(left), which frees \(count.counting("node"))." : "\(left)."]
@@ -102,6 +103,9 @@ struct MoveText: Sendable {
             report.downtime.isEmpty
             ? ["No downtime was observed."] : list("Downtime was observed for:", report.downtime)
         lines += freed
+        for node in Set(remaining.filter(\.isLate).map(\.from)).sorted() {
+            lines.append("Node \(node) is not empty: pods that ignore the cordon stay, as with kubectl drain.")
+        }
         lines += table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
         lines += table(["NODE", "IS NOT FREE BECAUSE"], occupied.map { [$0.name, $0.reason] })
         if isDrain, report.hasProtectedPods { lines.append("To accept downtime, add --allow-downtime.") }

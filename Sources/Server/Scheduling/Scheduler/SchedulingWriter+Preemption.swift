@@ -75,6 +75,7 @@ extension DisruptionBudget {
             disruptionsAllowed: Int32(clamping: max(budget.status.disruptionsAllowed, 0)),
             disruptedPods: Set(budget.status.disruptedPods.keys))
         desiredHealthy = budget.status.desiredHealthy
+        disruptionsMax = Int(Int32(clamping: budget.status.expectedPods)) - Int(Int32(clamping: desiredHealthy))
         releasesUnreadyPods = budget.spec.unhealthyPodEvictionPolicy == "AlwaysAllow"
     }
 }

@@ -72,8 +72,7 @@ extension DrainRun {
         let gate: Gate = preview.gate
         let surges: Bool = preview.surgeObstacle == nil
         let isProtected: Bool = gate.workload != nil && gate.pod.isReady && !isListed
-        let lacks: Gate.Obstacle? = surges ? nil : preview.admission?.loss.map(Gate.Obstacle.lacks)
-        if let obstacle = lacks ?? (isProtected ? gate.tie.map(Gate.Obstacle.tied) : nil) {
+        if !surges, let obstacle = preview.admission?.loss.map(Gate.Obstacle.lacks) {
             return MoveReport.Pod(move.pod, .stay, "\(obstacle.message); --allow-downtime accepts that")
         }
         let ready: Int = gate.siblings.count(where: \.isReady)

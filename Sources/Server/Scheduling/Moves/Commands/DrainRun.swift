@@ -44,7 +44,9 @@ struct DrainRun: CommandRun {
             pods.map { pod in
                 let planned = PodMove(pod: pod.name, uid: pod.metadata.uid, from: pod.spec.nodeName, to: "")
                 var move = Move(planned, pod: engine.pod(of: planned) ?? pod.described, probation: probation, now: now)
-                move.isConfined = engine.isConfined(move.pod, move.owner.flatMap { owners[$0] }, to: nodes)
+                let owner: OwnerDescription? = move.owner.flatMap { owners[$0] }
+                move.isConfined = engine.isConfined(move.pod, owner, to: nodes)
+                move.pace = engine.pace(of: move.pod, owner)
                 return move
             }
         }
@@ -62,13 +64,16 @@ struct DrainRun: CommandRun {
             cluster.say("node \(node): cordoned")
         }
         // Pods that have come since the plan was made leave too, within the confirmed downtime.
-        let present: [CoreV1.Pod] = try await pods().filter { drain.missingFlag(for: $0) == nil }
+        let present: [CoreV1.Pod] = try await pods()
         let known: Set<String> = Set(report.pods.map(\.uid))
-        report.pods += present.filter { !known.contains($0.metadata.uid) }.map {
-            MoveReport.Pod($0.described, .eviction)
-        }
         for index in report.pods.indices { report.pods[index].reason = MoveReport.notReached }
-        let all: [Move] = try await moves(of: present)
+        for pod in present where !known.contains(pod.metadata.uid) {
+            let problem: String? = drain.missingFlag(for: pod)
+            var entry = MoveReport.Pod(pod.described, .eviction, problem ?? MoveReport.notReached)
+            if problem != nil { (entry.method, entry.isConfirmed) = (.stay, false) }
+            report.pods.append(entry)
+        }
+        let all: [Move] = try await moves(of: present.filter { drain.missingFlag(for: $0) == nil })
         for var move in all {
             move.acceptedDowntime = Set(report.downtime)
             if drain.allowsDowntime || move.pod.isBeingDeleted { direct.append(move) } else { loop.add(move) }
@@ -99,7 +104,7 @@ struct DrainRun: CommandRun {
     mutating func finish() async {
         report.explain(open: loop.running)
         report.downtime = downtime.titles.sorted()
-        if await refresh(), report.pods.allSatisfy(\.hasLeft) { report.failure = nil }
+        if await refresh(), report.pods.allSatisfy({ $0.hasLeft || $0.isLate }) { report.failure = nil }
     }
 
     /// Evicts or deletes pods as `kubectl drain` does.
@@ -146,12 +151,8 @@ struct DrainRun: CommandRun {
             report.pods[index].wait = nil
         }
         for pod in present where unknown[pod.metadata.uid] != nil {
-            guard !drain.allowsDowntime else {
-                cluster.warn("pod \(pod.name) has come to the node since the cordon, and stays as with kubectl drain")
-                continue
-            }
-            var entry = MoveReport.Pod(pod.described, .stay, "it has come to the node since the plan was made")
-            entry.isConfirmed = false
+            var entry = MoveReport.Pod(pod.described, .stay, "it has come to the node since the cordon")
+            (entry.isConfirmed, entry.isLate) = (false, true)
             report.pods.append(entry)
         }
         return true

@@ -24,6 +24,8 @@ package struct MoveReport: Sendable {
         /// What loses its last ready pod or its majority when the pod leaves: its workload, Services and budgets.
         package var outages: [String] = []
         package var hasLeft = false
+        /// Whether it has come to its node since the cordon. As with kubectl, it stays, and the drain succeeds.
+        package var isLate = false
         var uid: String
         /// Why it was last seen waiting.
         var wait: Move.Wait?

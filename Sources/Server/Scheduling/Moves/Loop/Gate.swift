@@ -39,8 +39,6 @@ struct Gate {
         case failing(PodName, String)
         /// What the replacement lacks from admission.
         case lacks(String)
-        /// Other pods of its node would keep the replacement from starting.
-        case tied(String)
         /// A workload, a Service or a budget would have too few proven pods.
         case needed(by: String, unschedulability: String?)
     }
@@ -63,8 +61,8 @@ struct Gate {
     var foreignPods: [PodState] = []
     /// What a replacement, or its dry run, lacks from admission.
     var loss: String?
-    /// Why it can leave only together with other pods of its node.
-    var tie: String?
+    /// nil if its replacement is not awaited, since that cannot start while the pod's peers stay.
+    var pace: MovePace? = MovePace()
     /// The titles whose downtime the user has confirmed.
     var acceptedDowntime: Set<String> = []
 
@@ -77,13 +75,12 @@ struct Gate {
         if let claimed = ([pod] + siblings).first(where: { $0.isClaimed && !$0.isDetached }) {
             return .claimed(claimed.name)
         }
-        return pod.isReady ? awaitedReplacement : nil
+        return awaitedReplacement(beyond: pace?.movesMax)
     }
 
     /// Why the pod may not be evicted now; nil if the gate is open.
     var obstacle: Obstacle? {
-        if let obstacle = obstacleInWorkload { return obstacle }
-        if let tie, let workload, pod.isReady, !acceptedDowntime.contains(workload) { return .tied(tie) }
+        if let obstacle = obstacleInWorkload ?? awaitedReplacement(beyond: pace?.evictionsMax) { return obstacle }
         if let workload, pod.isReady, let obstacle = shortage(of: workload, among: siblings, provenMin + surplus) {
             return obstacle
         }
@@ -96,9 +93,12 @@ struct Gate {
     }
 
     /// A replacement that no node has room for is not awaited, and neither is an earlier pod that stays unready.
-    private var awaitedReplacement: Obstacle? {
+    /// A detached pod awaits one replacement, any other pod its turn among `limit` moves. The last pod goes alone.
+    private func awaitedReplacement(beyond limit: Int?) -> Obstacle? {
+        guard let limit, pod.isReady else { return nil }
         let attached: [PodState] = siblings.filter { !$0.isDetached }
-        let complete: Int = pod.isDetached ? size : size - 1
+        let surges: Int = siblings.count { $0.isDetached && $0.isReady && !$0.isClaimed }
+        let complete: Int = size - (pod.isDetached ? surges : max(1, min(limit, size - 1)))
         guard attached.count(where: \.isProven) < complete else { return nil }
         for sibling in attached {
             switch sibling.phase {
@@ -128,7 +128,7 @@ extension Gate.Obstacle {
     var isPassing: Bool {
         switch self {
         case .claimed, .starting, .missing: true
-        case .failing, .lacks, .tied, .needed: false
+        case .failing, .lacks, .needed: false
         }
     }
 
@@ -140,7 +140,6 @@ extension Gate.Obstacle {
         case .missing: "a pod of its workload is being replaced, to avoid downtime"
         case .failing(let name, let text): "the new pod \(name.name) \(text), to avoid downtime"
         case .lacks(let loss): "its replacement would lack \(loss), which admission has given this pod"
-        case .tied(let tie): "\(tie), so its move would cause downtime"
         case .needed(let title, let reason):
             "its eviction would cause downtime of \(title)"
                 + (reason.map { ", and its replacement has no node (\($0))" } ?? "")

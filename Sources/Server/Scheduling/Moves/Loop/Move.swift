@@ -42,8 +42,9 @@ struct Move: Sendable {
     var probation: Duration
     /// The titles whose downtime the user has confirmed.
     var acceptedDowntime: Set<String> = []
-    /// Whether its own spec lets no replacement start outside of the drained nodes while it runs.
+    /// Whether its spec or a shared claim lets no replacement start outside of the drained nodes.
     var isConfined: Bool = false
+    var pace: MovePace = MovePace()
     /// UID of the pod's controller. For a detached pod, that is still its ReplicaSet.
     var owner: String?
 

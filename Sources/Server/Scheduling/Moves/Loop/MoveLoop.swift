@@ -8,7 +8,7 @@ import Wire
 /// Moves pods off closed nodes, for the commands and for the policy. The cluster's scheduler places every replacement.
 ///
 /// Each step reads the pods and decides anew. It detaches a pod that can surge, so that its ReplicaSet replaces it, and
-/// evicts a pod whose ``Gate`` is open. Higher priorities go first, and one ready pod of each workload at a time.
+/// evicts a pod whose ``Gate`` is open. Higher priorities go first, and a workload moves at its ``MovePace``.
 struct MoveLoop {
     /// How long a refused request is not repeated.
     static let retryInterval: Duration = .seconds(2)
@@ -124,7 +124,6 @@ struct MoveLoop {
     mutating func addDependents(to gate: inout Gate, of move: Move) async throws(APIError) {
         gate.dependents = try await cluster.dependents(
             of: move.pod.name, sources: Set(moves.values.map(\.planned.from)))
-        gate.tie = try await cluster.ask { $0.tie(of: move.pod) }
         let now: Timestamp = now
         for dependent in gate.dependents {
             let known: [PodState] = gate.siblings + gate.foreignPods
@@ -155,7 +154,7 @@ struct MoveLoop {
             guard let pod = state.pod(of: move), !move.hasLeft else {
                 if !move.hasLeft, let served = move.servedAtRequest { events.append(.evicted(move, served)) }
                 move.hasLeft = true
-                isOver = try await follow(&move, state)
+                isOver = try await follow(&move, workloads[key] ?? state)
                 continue
             }
             try await keepLease(of: pod, &move, state)
@@ -165,7 +164,9 @@ struct MoveLoop {
                 isOver = move.isCancelled
             } else if !hasActed || !pod.isReady, try await act(on: pod, &move, state) {
                 progressAt = now
-                hasActed = hasActed || pod.isReady
+                hasActed = hasActed || pod.isReady && move.pace.movesMax == 1 && !move.isConfined
+                // The next pod's gate has to see this move.
+                if pod.isReady, !hasActed { _ = try await read(key) }
                 state = workloads[key] ?? state
             }
         }
@@ -206,6 +207,7 @@ struct MoveLoop {
             guard new?.state.phase == .settled else { return new == nil && !state.isSettling }
         }
         guard let new, !node.isEmpty else { return new?.state.unschedulability != nil || !state.isSettling }
+        workloads[move.workload]?.replacements.insert(new.pod.metadata.uid)
         events.append(.replaced(move, by: new.pod.name, on: node))
         return true
     }

@@ -12,6 +12,8 @@ struct WorkloadState {
 
     /// Selects at least its pods; nil until it is known.
     var selection: Selection?
+    /// The UIDs of the pods that have ended a move, so that no other move counts on them.
+    var replacements: Set<String> = []
     private(set) var leases: Leases
     /// Without those that are terminating.
     private(set) var pods: [CoreV1.Pod] = []
@@ -78,7 +80,7 @@ struct WorkloadState {
 
     /// The pod that has come since the move began. After a scale-up there are several, and the best one counts.
     func replacement(for move: Move) -> (pod: CoreV1.Pod, state: PodState)? {
-        guard let earlier = move.earlierPods else { return nil }
+        guard let earlier = move.earlierPods?.union(replacements) else { return nil }
         let new: [(pod: CoreV1.Pod, state: PodState)] = pods.compactMap { pod in
             guard !earlier.contains(pod.metadata.uid), !pod.hasEnded, let state = states[pod.metadata.uid] else {
                 return nil
@@ -98,6 +100,7 @@ struct WorkloadState {
         gate.size = owner == nil ? replicas : min(replicas, first?.replicas ?? replicas)
         if move.pod.needsMajority, readyMax > replicas / 2 { gate.provenMin = Gate.majority(of: replicas) }
         gate.isSettling = isSettling
+        gate.pace = move.isConfined ? nil : move.pace
         gate.acceptedDowntime = move.acceptedDowntime
         // A real replacement shows what admission does even if a full quota has rejected the dry run.
         for new in others where states[new.metadata.uid]?.isNew == true && new.hasTemplate(of: pod) && !pod.hasEnded {
@@ -108,7 +111,7 @@ struct WorkloadState {
 
     /// Why the pod's replacement cannot start first; nil if it can.
     func surgeObstacle(for move: Move, _ gate: Gate) -> String? {
-        if move.isConfined { return "its replacement is confined to the drained nodes" }
+        if move.isConfined { return "its spec or a volume confines its replacement to the drained nodes" }
         var pod: PodDescription = move.pod
         pod.mobility.isReady = gate.pod.isReady
         let hasPeer: Bool = gate.siblings.contains { $0.isReady && !$0.isDetached || $0.unschedulability != nil }

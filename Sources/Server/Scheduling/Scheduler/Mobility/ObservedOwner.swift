@@ -99,6 +99,7 @@ struct ObservedOwner: Sendable {
             if let parent = owner.parent, activeSets[parent, default: 0] > 1 { owner.isSuperseded = true }
             if let rollout = owner.parent.flatMap({ deployments[$0] }) {
                 owner.canSurge = rollout.surgesMax > 0
+                (owner.surgesMax, owner.unavailableMax) = (rollout.surgesMax, rollout.unavailableMax)
                 owner.parentReplicas = rollout.replicas
                 owner.startSecondsMax = max(rollout.progressDeadlineSeconds, set.probeSeconds)
                 if rollout.replacesPods { owner.isSuperseded = true }
@@ -115,6 +116,7 @@ struct ObservedRollout: Sendable {
     let replicas: Int
     let progressDeadlineSeconds: Int
     let surgesMax: Int
+    let unavailableMax: Int
     /// Whether its controller has seen the current spec.
     let isObserved: Bool
     /// Whether it is being deleted, or has pods of an old template.
@@ -130,6 +132,10 @@ struct ObservedRollout: Sendable {
         let size: Int = max(1, replicas)
         let surge: Int? = strategy.rollingUpdate?.maxSurge.map { (try? $0.scaled(to: size, roundingUp: true)) ?? 0 }
         surgesMax = strategy.type == "Recreate" ? 0 : surge ?? (size - 1) / 4 + 1
+        let unavailable: Int? = strategy.rollingUpdate?.maxUnavailable.map {
+            (try? $0.scaled(to: size, roundingUp: false)) ?? 0
+        }
+        unavailableMax = strategy.type == "Recreate" ? 0 : unavailable ?? size / 4
         isObserved = !hasStatus || status.observedGeneration >= deployment.metadata.generation
         replacesPods =
             deployment.metadata.isBeingDeleted || hasStatus && status.updatedReplicas < status.replicas

@@ -8,6 +8,8 @@ public struct DisruptionBudget: Hashable, Sendable {
     public var disruptedPods: Set<String>
     /// How many of its pods must be ready.
     public var desiredHealthy = 0
+    /// How many disruptions it allows while all its pods are ready.
+    public var disruptionsMax = 0
     /// spec.unhealthyPodEvictionPolicy is AlwaysAllow.
     public var releasesUnreadyPods = false
 

@@ -6,6 +6,9 @@ public struct OwnerDescription: Equatable, Sendable {
     public var isSettled: Bool
     /// Its Deployment allows an extra pod.
     public var canSurge: Bool
+    /// `maxSurge` and `maxUnavailable` of its Deployment, in pods.
+    public var surgesMax = 0
+    public var unavailableMax = 0
     /// The labels of a new pod before admission.
     public var templateLabels: Labels?
     /// The names of a new pod's volumes before admission.

@@ -86,16 +86,12 @@ extension PodDescription {
             }
     }
 
-    /// Whether its replacement or one of its volumes names its nodes, and none of them is among these.
-    ///
-    /// Any other selector is no pin, even if no node matches it now, because such a node may be added.
+    /// Whether its replacement or one of its volumes selects nodes, and none of them is among these.
     func isPinned(awayFrom nodes: [NodeDescription], _ owner: OwnerDescription?) -> Bool {
         let wanted: NodeDemand = owner?.templateDemand ?? demand
         if let name = wanted.nodeName { return !nodes.contains { $0.name == name } }
-        let namesNodes: Bool =
-            wanted.nodeSelector[NodeDescription.hostnameLabel] != nil
-            || wanted.required?.allSatisfy(\.namesNodes) == true
-        return namesNodes && !nodes.contains(where: wanted.matchesAffinity)
+        let selectsNodes: Bool = !wanted.nodeSelector.isEmpty || wanted.required != nil
+        return selectsNodes && !nodes.contains(where: wanted.matchesAffinity)
             || mobility.volumePins.contains { terms in !nodes.contains { node in terms.contains { $0.matches(node) } } }
     }
 

@@ -36,17 +36,16 @@ extension SchedulerEngine {
         return outages.dependents(of: pod, owners: family, othersMax: .max, in: self)
     }
 
-    /// Why a replacement cannot run elsewhere while other pods stay on the pod's node, as a clause; nil if it can.
-    public func tie(of pod: PodDescription) -> String? {
-        if let claim = sharedClaim(of: pod) { return "it shares the ReadWriteOnce claim \(claim) with another pod" }
-        let isTied: Bool = pod.requiresOwnNode && nodesOfPeers(of: pod) == [pod.nodeName ?? ""]
-        return isTied ? "it and other pods require each other's node" : nil
+    /// The pace of a drain. A disruption budget takes precedence over a Deployment's `maxUnavailable`.
+    public func pace(of pod: PodDescription, _ owner: OwnerDescription?) -> MovePace {
+        let allowed: Int? = budgets.values.filter { $0.selects(pod) }.map(\.disruptionsMax).min()
+        return MovePace(surgesMax: owner?.surgesMax ?? 0, unavailableMax: allowed ?? owner?.unavailableMax ?? 0)
     }
 
-    /// Whether the pod's own pins or affinity let no replacement start outside of some nodes while it runs.
+    /// Whether the pod's selectors, volumes or affinity let no replacement start outside of some nodes while it runs.
     public func isConfined(_ pod: PodDescription, _ owner: OwnerDescription?, to names: Set<String>) -> Bool {
         let others: [NodeDescription] = table.nodes.compactMap { $0?.description }.filter { !names.contains($0.name) }
-        if pod.isPinned(awayFrom: others, owner) { return true }
+        if pod.isPinned(awayFrom: others, owner) || sharedClaim(of: pod) != nil { return true }
         guard let peers = nodesOfPeers(of: pod) else { return false }
         let used: [NodeDescription] = peers.union([pod.nodeName ?? ""]).compactMap { node(named: $0) }
         let keys: [String] = pod.interPodRules.affinity.map(\.topologyKey)
