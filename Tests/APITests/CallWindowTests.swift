@@ -111,6 +111,39 @@ struct CallWindowTests {
         #expect(result.timeouts > 1 && result.final == 0)
     }
 
+    @Test("repeats a call that times out behind abandoned ones", arguments: [100, 250, 1_000, 3_000, 4_500])
+    func slowdown(milliseconds: Int) {
+        var count: Int = 0
+        var free: Duration = .zero
+        let result = run(700) { now in
+            count += 1
+            guard count > 400 else { return now + .milliseconds(10) }
+            free = max(free, now) + .milliseconds(milliseconds)
+            return free
+        }
+        #expect(result.timeouts > 0 && result.final == 0)
+    }
+
+    @Test("soon gives up on a fast server that begins to hang")
+    func hang() {
+        var count: Int = 0
+        let result = run(700) { now in
+            count += 1
+            return now + (count > 400 ? .seconds(60) : .milliseconds(10))
+        }
+        #expect(result.final == 300 && result.end < Self.timeout * 15)
+    }
+
+    @Test("lets each of two calls that begin together wait for the other")
+    func overtaken() throws {
+        var window = CallWindow<Int>()
+        var pace = WebhookPace()
+        let begun: [WindowCall?] = (0..<3).map { window.begin($0, timeout: Self.timeout, goesFirst: false) }
+        window.recordResponse(to: try #require(begun[0]), after: .seconds(6), &pace)
+        let times: [Duration] = window.endCall().map { $0.call.queueTime(at: pace) }
+        #expect(times == [Duration.seconds(12), Duration.seconds(12)])
+    }
+
     @Test("does not wait for one timeout after the other once a lone call has failed")
     func down() {
         let result = run(300) { $0 + .seconds(60) }

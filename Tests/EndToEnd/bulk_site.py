@@ -155,7 +155,7 @@ class Client:
             assert code < 300, body
         return body
 
-    def in_bulk(self, operations, **fields):
+    def batch(self, operations, **fields):
         messages = []
         for number, one in enumerate(operations):
             namespace, _, name = one.name.rpartition("/")
@@ -165,7 +165,10 @@ class Client:
             patch = {"patch": {"type": f"PATCH_TYPE_{one.action.upper()}", "patch": body}}
             action = {"create": {"create": {"object": body}}, "delete": {"delete": {}}}.get(one.action, patch)
             messages.append({"id": number, "target": target} | action)
-        batch = self.bulk.Batch(operations=messages, encoding="ENCODING_JSON", view="VIEW_OBJECT", **fields)
+        return self.bulk.Batch(operations=messages, encoding="ENCODING_JSON", view="VIEW_OBJECT", **fields)
+
+    def in_bulk(self, operations, **fields):
+        batch = self.batch(operations, **fields)
         with bulk_service.connect(self.plane, self.token) as channel:
             outcomes = self.bulk.Stub(channel).Write(batch, timeout=PATIENCE_SECONDS).outcomes
         return [(one.code, json.loads(one.object) if one.code < 300 else one.message) for one in outcomes]

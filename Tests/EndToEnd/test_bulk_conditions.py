@@ -251,8 +251,14 @@ def test_a_binding_finds_the_role_of_its_batch(site):
         assert codes(user.in_bulk(operations, atomic=True)) == expected
 
 
+def wait_until_windows_start_again():
+    """The server keeps an idle window for two to four seconds."""
+    time.sleep(4.5)
+
+
 def test_bulk_writes_take_turns_at_a_webhook(site, pool):
     admin, user = team(site, "turns")
+    wait_until_windows_start_again()
     with site.gate.closed():
         began = time.monotonic()
         many = pool.submit(admin.in_bulk, [create("secrets", f"turns/s{n}", {"labels": SLOW}) for n in range(150)])
@@ -360,6 +366,7 @@ def test_a_migration_takes_turns_at_the_conversion_webhook(site, pool):
     hook = {"conversionReviewVersions": ["v1"], "clientConfig": site.gate.configuration["clientConfig"]}
     serve = define(admin, "oaks", versions=versions("v2"), conversion={"strategy": "Webhook", "webhook": hook})
     assert codes(admin.in_bulk([create("oaks", name) for name in names])) == [201] * 60
+    wait_until_windows_start_again()
     with site.gate.closed():
         began = time.monotonic()
         serve(versions("v1"))

@@ -109,6 +109,28 @@ def test_jobs_pass_a_quota_in_the_order_in_which_they_began_to_wait(space):
     assert_pods_pass_in_order(space, "task", names)
 
 
+@pytest.mark.parametrize("policy", ["Background", "Foreground", "Orphan"])
+def test_the_room_of_a_deleted_job_goes_to_the_longest_waiter(space, policy):
+    space.quota({"pods": "1"})
+    names, order = [f"task-{number}" for number in range(20)], []
+    for name in names:
+        space.create("jobs", name, BATCH, template=template("task", restartPolicy="Never", schedulerName="none"))
+        eventually(lambda name=name: space.get(f"events?fieldSelector=involvedObject.name%3D{name}")["items"])
+
+    def number(pod):
+        return names.index(pod["metadata"]["labels"]["job-name"])
+
+    for _ in names:
+        [pod] = eventually(lambda: [pod for pod in space.pods("task") if number(pod) not in order])
+        order.append(number(pod))
+        name = names[order[-1]]
+        space.call("DELETE", f"jobs/{name}", {"propagationPolicy": policy}, BATCH)
+        if policy == "Orphan":
+            eventually(lambda name=name: not space.get(f"jobs?fieldSelector=metadata.name%3D{name}", BATCH)["items"])
+            space.change(f"pods/{pod['metadata']['name']}/status", lambda it: it["status"].update(phase="Succeeded"))
+    assert sum(earlier < later for earlier, later in itertools.pairwise(order)) >= 14, order
+
+
 def assert_pods_pass_in_order(space, app, names):
     eventually(lambda: [pod["status"]["phase"] for pod in space.pods(app)] == ["Succeeded"] * 20)
     pods = sorted(space.pods(app), key=lambda pod: int(pod["metadata"]["resourceVersion"]))

@@ -6,6 +6,7 @@ import time
 import pytest
 
 from bulk_service import bulk as bulk
+from bulk_service import connect, grpc
 from bulk_site import Site, create
 from waiting import eventually
 
@@ -128,3 +129,28 @@ def test_a_call_does_not_time_out_behind_another_one_at_a_slow_webhook_with_one_
     outcomes = admin.in_bulk([create("pods", f"serial/{name}", spec=POD) for name in names])
     assert [code for code, _ in outcomes] == [201] * 6
     assert sorted(name for name in site.gate.arrived if name in names) == names
+
+
+@pytest.mark.parametrize("policy", ["Ignore", "Fail"])
+@pytest.mark.parametrize("end", ["cut", "deadline"])
+def test_the_operations_that_wait_for_a_webhook_are_repeated_after_their_call_has_ended(site, end, policy):
+    namespace = f"{end}-{policy.lower()}"
+    admin = configure(site, namespace, name=f"{namespace}.example.com", failurePolicy=policy)
+    eventually(lambda: admin.get("serviceaccounts", f"{namespace}/default"))
+    names = [f"{namespace}-{number}" for number in range(40)]
+    operations = [create("secrets", f"{namespace}/first")]
+    operations += [create("pods", f"{namespace}/{name}", spec=POD) for name in names]
+    ids = {"run_id": namespace, "delivery_id": namespace}
+    with site.gate.closed():
+        with connect(admin.plane, admin.token) as channel:
+            timeout = 3 if end == "deadline" else None
+            call = admin.bulk.Stub(channel).Write.future(admin.batch(operations, **ids), timeout=timeout)
+            if end == "deadline":
+                assert call.code() == grpc.StatusCode.DEADLINE_EXCEEDED
+            else:
+                eventually(lambda: site.gate.arrived)
+        # Until the server has cancelled the operations.
+        time.sleep(1)
+        assert not admin.get("pods", f"{namespace}/")["items"]
+    assert {code for code, _ in admin.in_bulk(operations, **ids)} <= {200, 201}
+    assert len(admin.get("pods", f"{namespace}/")["items"]) == 40 and set(names) <= set(site.gate.arrived)

@@ -6,8 +6,8 @@ import Wire
 /// The backoffs of the keys that a quota has rejected, in all controllers. A changed quota or LimitRange ends them.
 ///
 /// Who gets the room that becomes free depends on these pauses, so they are Kubernetes' own on average. With shorter ones, a
-/// waiting Job would take the room of a rollout. A finished Job does not need its room again, so the longest waiter that
-/// fits then tries at once, and the next ones for as long as they succeed.
+/// waiting Job would take the room of a rollout. A finished or deleted Job does not need its room again, so the longest
+/// waiter that fits then tries at once, and the next ones for as long as they succeed.
 final class QuotaBackoffs: Sendable {
     struct Pace: Sendable {
         var pauses: ClosedRange<Duration> = .milliseconds(5)...Duration.seconds(1000)
@@ -40,7 +40,7 @@ final class QuotaBackoffs: Sendable {
         var offer: Offer?
     }
 
-    /// The room of one finished Job, which passes from waiter to waiter.
+    /// The room of one finished or deleted Job, which passes from waiter to waiter.
     private struct Offer {
         /// When the waiter got it.
         var time: Duration = .zero
@@ -48,7 +48,7 @@ final class QuotaBackoffs: Sendable {
         var rejected: [QuotaAmounts] = []
     }
 
-    /// The most rejections that one finished Job causes.
+    /// The most rejections that one offer causes.
     static let rejectionsMax: Int = 4
 
     private let informers: InformerSet
@@ -160,11 +160,17 @@ final class QuotaBackoffs: Sendable {
     func run() async {
         await isNeeded.wait()
         guard !Task.isCancelled else { return }
-        informers.informer(BatchV1.Job.messageType).onChange { [weak self] change in
-            guard change.new.flatMap(BatchV1.Job.init)?.isFinished == true,
-                change.old.flatMap(BatchV1.Job.init)?.isFinished == false
-            else { return }
-            self?.offerRoom(in: change.key.namespace)
+        let jobs: Informer = informers.informer(BatchV1.Job.messageType)
+        let pods: Informer = informers.informer(CoreV1.Pod.messageType, .controller)
+        jobs.onChange { [weak self] change in
+            guard let self, hasAny(in: change.key.namespace), change.leavesRoomOfJob(pods: pods) else { return }
+            offerRoom(in: change.key.namespace)
+        }
+        pods.onChange { [weak self] change in
+            guard let self, hasAny(in: change.key.namespace), change.leavesRoomOfPod(jobs: jobs, now: time.now) else {
+                return
+            }
+            offerRoom(in: change.key.namespace)
         }
         informers.informer(CoreV1.LimitRange.messageType).onChange { [changedNamespaces] in
             changedNamespaces.add($0.key.namespace)

@@ -5,12 +5,18 @@ struct WindowCall: Sendable {
     fileprivate let number: Int
     /// The calls at its beginning, with itself.
     fileprivate let concurrency: Int
+    /// The same with the calls that begin together with it, and can overtake it.
+    fileprivate let company: Int
+    /// The window's late responses before its beginning.
+    fileprivate let lateCount: Int
+    /// Whether abandoned calls may have been in the server's queue at its beginning.
+    fileprivate let isBehindBacklog: Bool
 
-    /// Returns how long the call may wait for the user's earlier ones, which does not count toward its timeout.
+    /// Returns how long the call may wait for the user's other ones, which does not count toward its timeout.
     ///
     /// A call that was not slowed down has overlapped with at most two rounds of the server, and the window is at most twice
     /// that. So at most three calls are ahead in the queue. Each may take twice as long as the fastest.
-    func queueTime(at pace: WebhookPace) -> Duration { (pace.callTime ?? .zero) * (2 * min(concurrency - 1, 3)) }
+    func queueTime(at pace: WebhookPace) -> Duration { (pace.callTime ?? .zero) * (2 * min(company - 1, 3)) }
 }
 
 /// How fast a webhook is by itself. All users share it, so that none mistakes the queue of the others for a slow webhook.
@@ -39,6 +45,10 @@ struct CallWindow<Waiter> {
     private var pauseCount: Int = 0
     /// The last call that was not slowed down. If an earlier one is slow, a queue is not the cause.
     private var unqueuedThrough: Int = 0
+    /// The number of responses that took more than half of the timeout.
+    private var lateCount: Int = 0
+    /// How long the server may still work on abandoned calls.
+    private var backlog: Duration = .zero
     private var waiting: Deque<Waiter> = []
 
     var isIdle: Bool { runningCount == 0 }
@@ -56,6 +66,8 @@ struct CallWindow<Waiter> {
         to call: WindowCall, after duration: Duration, _ pace: inout WebhookPace, isShared: Bool = false
     ) {
         if exchange(&isDown, with: false) { restart() }
+        if duration > timeout / 2 { lateCount += 1 }
+        reduceBacklog(by: call, after: duration)
         var callTime: Duration = min(pace.callTime ?? duration, duration)
         // If a queue of the user's own calls cannot explain the duration, the webhook has become slower.
         if !isShared { callTime = max(callTime, duration / (isLone(call) ? 1 : max(call.concurrency, size, 2))) }
@@ -78,13 +90,24 @@ struct CallWindow<Waiter> {
 
     /// Returns false if the other calls may be the cause, so that the call has to be repeated.
     mutating func recordFailure(of call: WindowCall, after duration: Duration) -> Bool {
+        let hasWaited: Bool = duration > timeout / 2
+        if hasWaited { abandon(call, after: duration) }
         if !isDown {
-            isDown = isLone(call)
+            isDown = isLone(call) && !(hasWaited && call.isBehindBacklog)
             restart()
         }
         // Otherwise each write would wait for the timeouts of all earlier ones.
-        if isDown, duration > timeout / 2 { size = min(size + 1, Self.sizeMax) }
+        if isDown, hasWaited { size = min(size + 1, Self.sizeMax) }
         return isDown
+    }
+
+    /// Records a call that got no response, and that the server may still have in its queue.
+    ///
+    /// The late responses during the call show how fast that queue moves. They fall into its second half, so the estimate is
+    /// about twice the server's time for a call. A server that hangs sends none, and gets no backlog.
+    mutating func abandon(_ call: WindowCall, after duration: Duration) {
+        reduceBacklog(by: call, after: duration)
+        if lateCount > call.lateCount { backlog += duration / (lateCount - call.lateCount) }
     }
 
     /// Ends a call, and returns those that may begin.
@@ -97,6 +120,10 @@ struct CallWindow<Waiter> {
 
     private func isLone(_ call: WindowCall) -> Bool { call.concurrency == 1 && call.number == begunCount }
 
+    private mutating func reduceBacklog(by call: WindowCall, after duration: Duration) {
+        if call.isBehindBacklog { backlog = max(.zero, backlog - duration / call.company) }
+    }
+
     private mutating func restart() {
         size = 1
         outdatedThrough = begunCount
@@ -105,6 +132,8 @@ struct CallWindow<Waiter> {
     private mutating func nextCall() -> WindowCall {
         runningCount += 1
         begunCount += 1
-        return WindowCall(number: begunCount, concurrency: runningCount)
+        return WindowCall(
+            number: begunCount, concurrency: runningCount, company: min(size, runningCount + waiting.count),
+            lateCount: lateCount, isBehindBacklog: backlog > .zero)
     }
 }

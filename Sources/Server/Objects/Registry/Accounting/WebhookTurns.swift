@@ -34,8 +34,14 @@ final class WebhookTurns: Sendable {
         }
 
         /// Returns false if the call has to be repeated, since the user's other calls may have overloaded the server.
+        ///
+        /// A cancelled call is not repeated, and is no sign that the server is down.
         func recordFailure() -> Bool {
             let duration: Duration = start.duration(to: .now)
+            if Task.isCancelled {
+                turns.state.withLock { $0.servers[key.server]?.windows[key.user]?.abandon(call, after: duration) }
+                return true
+            }
             return turns.state.withLock {
                 $0.servers[key.server]?.windows[key.user]?.recordFailure(of: call, after: duration) ?? true
             }

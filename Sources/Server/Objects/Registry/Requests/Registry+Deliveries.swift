@@ -37,7 +37,9 @@ extension Registry {
             }
             // A repeated delete counts as done if it finds nothing.
             let isAbsent: Bool = operation.verb == .delete && error.code == 404 && error.trigger != .webhook
-            if error.isFinalRejection, !isAbsent { try await putIfAbsent(key, []) }
+            // A lost connection, the call's deadline and the end of a shutdown cancel the task. Its error is then no verdict,
+            // and no later operation begins.
+            if !Task.isCancelled, error.isFinalRejection, !isAbsent { try await putIfAbsent(key, []) }
             throw error
         }
         // Without a change, there is no write that has the mark.

@@ -91,7 +91,11 @@ extension AdmissionRequest {
                 turn?.recordResponse()
                 return response
             } catch {
-                guard case .failed = error, turn?.recordFailure() == false else { throw error }
+                guard case .failed = error, let turn else { throw error }
+                let isFinal: Bool = turn.recordFailure()
+                // The webhook has not failed, so its failurePolicy does not apply.
+                if Task.isCancelled { throw .notAsked(.requestTimeout) }
+                if isFinal { throw error }
             }
         }
     }
