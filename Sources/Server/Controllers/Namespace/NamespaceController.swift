@@ -10,6 +10,8 @@ public final class NamespaceController: Controller {
     static let finalizer = "kubernetes"
     /// Interval between checks of a namespace that is not empty yet.
     static let pause = Duration.seconds(1)
+    /// As in Kubernetes. Meanwhile `kubectl delete -f` still finds the objects that follow their namespace in a file.
+    private static let grace: Duration = .seconds(5)
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -31,9 +33,14 @@ public final class NamespaceController: Controller {
         await loop.run { [self] key throws(APIError) in
             var known: Set<MessageType>? = cleared.withLock { $0.removeValue(forKey: key) }
             guard let namespace = namespaces.view(CoreV1.Namespace.self, key),
-                namespace.metadata.isBeingDeleted,
+                let deletedAt = namespace.metadata.deletionTimestamp,
                 namespace.spec.finalizers.contains(Self.finalizer)
             else { return nil }
+            let remaining: Duration = Self.grace - (context.time.now - deletedAt)
+            // A time in the future is from a wrong clock.
+            if remaining > .zero, remaining <= Self.grace {
+                return try await writer.perform(Decision(requeueAfter: remaining))
+            }
             var content = try await empty(namespace, skipping: known)
             // A creation that was admitted before the deletion may have arrived since.
             if known?.isEmpty == false, content.isEmpty {
