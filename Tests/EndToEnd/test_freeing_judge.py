@@ -198,10 +198,11 @@ def test_a_rebalancing_puts_no_pod_on_a_node_that_the_scheduler_forbids(tmp_path
     [(_, forbidden)] = cluster.places()
     for name in "abc":
         cluster.run(name, "300m", kind="deployments")
-    cluster.must("PATCH", f"/api/v1/nodes/{forbidden}", {"metadata": {"labels": {own_strategy.MARK: "true"}}})
     if rule == "failed filter":
         cluster.must("PATCH", POLICY, {"spec": {"strategy": "own"}})
         eventually(lambda: cluster.must("GET", POLICY)["status"]["active"]["id"] == "own")
+    # A strategy that already fails is not activated, so the mark comes later.
+    cluster.must("PATCH", f"/api/v1/nodes/{forbidden}", {"metadata": {"labels": {own_strategy.MARK: "true"}}})
     pods, since = cluster.pods(), cluster.revision()
     words = [BIN / "martlet", "rebalance", "--yes", "--json", "--probation=0s", "--kubeconfig"]
     done = subprocess.run([*words, cluster.plane.kubeconfig], capture_output=True, timeout=3 * PATIENCE_SECONDS)

@@ -24,7 +24,7 @@ struct KubeconfigContextTests {
         }
         let clusters: String = own { _, port in "cluster: {server: 'https://127.0.0.1:\(port)'}" }
         let users: String = own { _, _ in "user: {client-key-data: a2V5}" }
-        let contexts: String = own { name, _ in "context: {cluster: \(name), user: \(name)}" }
+        let contexts: String = own { name, _ in "context: {cluster: \(name), user: \(name), namespace: default}" }
         return try Value(
             yaml: Array(
                 """
