@@ -45,6 +45,8 @@ UNREADABLE = {
     ".hidden.yaml": "{,",
     "link.yaml": ("nowhere",),
 }
+#: As kubectl does, apply without --atomic fails for these only after it has applied the other files.
+WITHOUT_OBJECTS = {"download.yaml", "page.json", "untyped.yaml", "pointer.bin"}
 
 
 @pytest.mark.parametrize("name", UNREADABLE)
@@ -53,8 +55,10 @@ def test_an_unreadable_manifest_is_named_and_nothing_is_sent(plane, tmp_path, na
     is_link = isinstance(UNREADABLE[name], tuple)
     sources = [save(tmp_path / "directory", files)] + ([] if is_link else [save(tmp_path / "archive", tar(files))])
     for command in WRITERS:
+        flags = ["--atomic"] if command == "apply" and name in WITHOUT_OBJECTS else []
         for source in sources:
-            done = wire(plane, command, "-f", source, status=1 if command == "apply" else 66 if is_link else 65)
+            status = 1 if command == "apply" else 66 if is_link else 65
+            done = wire(plane, command, *flags, "-f", source, status=status)
             assert f"{source}/{name}" in done.stderr.decode() and done.stdout == b""
     assert plane.curl("/api/v1/namespaces/default/configmaps/unsent")[0] == 404
 
