@@ -204,7 +204,9 @@ def test_a_rebalancing_puts_no_pod_on_a_node_that_the_scheduler_forbids(tmp_path
     # A strategy that already fails is not activated, so the mark comes later.
     cluster.must("PATCH", f"/api/v1/nodes/{forbidden}", {"metadata": {"labels": {own_strategy.MARK: "true"}}})
     pods, since = cluster.pods(), cluster.revision()
-    words = [BIN / "martlet", "rebalance", "--yes", "--json", "--probation=0s", "--kubeconfig"]
+    # Without the filter's answer, a replacement waits until the end of its Deployment's progress deadline.
+    limit = ["--timeout=15s"] * (rule == "failed filter")
+    words = [BIN / "martlet", "rebalance", "--yes", "--json", "--probation=0s", *limit, "--kubeconfig"]
     done = subprocess.run([*words, cluster.plane.kubeconfig], capture_output=True, timeout=3 * PATIENCE_SECONDS)
     assert json.loads(done.stdout)["executed"] and forbidden in {pod["to"] for pod in json.loads(done.stdout)["pods"]}
     eventually(lambda: sum(map(is_ready, cluster.pods())) == len(cluster.pods()) == 4)
