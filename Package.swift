@@ -231,7 +231,7 @@ targets += group(
                 """),
         module(
             "KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Kubernetes Posix Timeouts Transport Wire"),
-        module("Manifests", uses: "APIClient Encodings GRPC Kubernetes Posix Transport Wire"),
+        module("Manifests", uses: "APIClient GRPC Kubernetes Posix Transport Wire"),
     ])
 
 // MARK: Commands
