@@ -83,7 +83,8 @@ def in_thread_pool(plane):
 
 def in_bulk(plane):
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "fatal", "namespace": "default"}}
-    words = [BIN / "martlet-wire", "apply", "--server-side", "--kubeconfig", plane.kubeconfig, "-f", "-"]
+    # With -o, it does not read the object first.
+    words = [BIN / "martlet-wire", "apply", "--server-side", "-o", "name", "--kubeconfig", plane.kubeconfig, "-f", "-"]
     with subprocess.Popen(words, stdin=subprocess.PIPE, text=True) as client:
         client.stdin.write(json.dumps(manifest))
         client.stdin.close()
