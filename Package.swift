@@ -215,6 +215,7 @@ targets += group(
             lifetimes),
         module("GRPC", uses: "Encodings Transport"),
         module("Posix", uses: "Crashes CSignalStacks Logging Wire", onCallersExecutor),
+        module("CommandSupport", uses: "Posix Wire", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -232,21 +233,6 @@ targets += group(
         module(
             "KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Kubernetes Posix Timeouts Transport Wire"),
         module("Manifests", uses: "APIClient GRPC Kubernetes Posix Transport Wire"),
-    ])
-
-// MARK: Commands
-
-targets += group(
-    "Sources/Commands",
-    [
-        module("CommandSupport", uses: "Posix Wire", onCallersExecutor),
-        module(
-            "Settle", uses: "APIClient APIErrors CommandSupport Kubernetes Posix Timeouts Wire",
-            onCallersExecutor),
-        module("SetupFiles", uses: "Posix", onCallersExecutor),
-        module(
-            "SetupNetwork", uses: "APIClient APIErrors KubeClient Kubernetes Posix SetupFiles SetupNodes Timeouts Wire",
-            onCallersExecutor),
     ])
 
 // MARK: Access
@@ -371,7 +357,6 @@ targets += group(
                 CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire
                 """,
             onCallersExecutor),
-        module("Doctor", uses: "KubeClient Kubernetes PKI SetupNodes Transport Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
@@ -384,28 +369,19 @@ targets += group(
                 """, onCallersExecutor),
     ])
 
-// MARK: Programs
+// MARK: Tools
 
 targets += group(
-    "Sources/Console",
+    "Sources/Tools",
     [
-        // The page's files, which a C compiler puts into the program.
-        cModule("CConsolePage"),
         module(
-            "Console",
-            uses: """
-                APIClient APIErrors Authorization CConsolePage Encodings KubeClient Kubernetes PKI Scheduler
-                Threads Transport WebSockets Wire
-                """),
-    ])
-targets += group(
-    "tools/programs",
-    [
-        // The code of both is in `martlet` too, which acts as the program by whose name it is called.
+            "Settle", uses: "APIClient APIErrors CommandSupport Kubernetes Posix Timeouts Wire",
+            onCallersExecutor),
+        module("SetupFiles", uses: "Posix", onCallersExecutor),
         module(
-            "NodesProgram",
-            uses: "APIClient ArgumentParser CommandSupport KubeClient Logging Posix SimulatedNodes Transport Wire"),
-        program("martlet-nodes", uses: "ArgumentParser NodesProgram Posix", linker: standalone),
+            "SetupNetwork", uses: "APIClient APIErrors KubeClient Kubernetes Posix SetupFiles SetupNodes Timeouts Wire",
+            onCallersExecutor),
+        module("Doctor", uses: "KubeClient Kubernetes PKI SetupNodes Transport Wire"),
         module(
             "OfflineValidation",
             uses: """
@@ -418,6 +394,30 @@ targets += group(
                 APIErrors CSandbox Encodings Manifests OfflineValidation PKI Posix
                 Timeouts Transport Wire
                 """),
+    ])
+targets += group(
+    "Sources/Tools/Console",
+    [
+        // The page's files, which a C compiler puts into the program.
+        cModule("CConsolePage"),
+        module(
+            "Console",
+            uses: """
+                APIClient APIErrors Authorization CConsolePage Encodings KubeClient Kubernetes PKI Scheduler
+                Threads Transport WebSockets Wire
+                """),
+    ])
+
+// MARK: Programs
+
+targets += group(
+    "tools/programs",
+    [
+        // The code of both is in `martlet` too, which acts as the program by whose name it is called.
+        module(
+            "NodesProgram",
+            uses: "APIClient ArgumentParser CommandSupport KubeClient Logging Posix SimulatedNodes Transport Wire"),
+        program("martlet-nodes", uses: "ArgumentParser NodesProgram Posix", linker: standalone),
         module(
             "WireProgram",
             uses: """

@@ -75,7 +75,7 @@ def test_a_server_has_each_metric_and_label_that_alerts_and_doctor_read(tmp_path
         assert not list(filter(DROPPED.match, names)), alert
         labels = re.findall(r"\$labels\.(\w+)", str(rule["annotations"])) + re.findall(r"\{(\w+)", rule["expr"])
         assert set(labels) <= {"job", "instance"}.union(*(served[name] for name in names)), alert
-    sources = "".join(path.read_text() for path in (ROOT / "Sources/Server/Doctor").rglob("*.swift"))
+    sources = "".join(path.read_text() for path in (ROOT / "Sources/Tools/Doctor").rglob("*.swift"))
     read = set(re.findall(r'"((?:martlet|etcd|apiserver|process)_\w+)"', sources))
     assert read
     assert not read - served.keys()

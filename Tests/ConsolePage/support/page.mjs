@@ -84,7 +84,7 @@ class Page {
 
   /** Imports a module of the page. Modules share their state with the other modules of this page only. */
   import(path) {
-    return import(new URL(`../../../Sources/Console/Page/${path}?page=${this.id}`, import.meta.url));
+    return import(new URL(`../../../Sources/Tools/Console/Page/${path}?page=${this.id}`, import.meta.url));
   }
 
   /** Removes and returns the oldest request. */

@@ -5,7 +5,7 @@
 #include <stddef.h>
 
 struct console_file {
-    // Path below Sources/Console/Page.
+    // Path below Sources/Tools/Console/Page.
     const char *name;
     const unsigned char *bytes;
     size_t size;
