@@ -1,6 +1,7 @@
 // swift-tools-version: 6.2
-// The modules by layer, the lowest first: a module uses only modules above it in this file, which tools/check-modules
-// checks. A module's directory is its group's directory and its name. ARCHITECTURE.md has the map.
+// The modules by layer, the lowest first: a module uses only modules above it in this file, which
+// tools/checks/check-modules checks. A module's directory is its group's directory and its name. ARCHITECTURE.md has
+// the map.
 import PackageDescription
 
 // MARK: Settings
@@ -568,7 +569,8 @@ targets += group(
         tests("Etcd", uses: "Etcd GRPC Kubernetes SeededRandomness Wire", data: ["Cases"]),
         tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness Waiting", data: ["Cases"]),
         tests("Forwarding", uses: "API ClosedPorts Forwarding PKI Transport"),
-        // The entry points for libFuzzer, which tools/fuzz links. Built with the rest, so that they keep compiling.
+        // The entry points for libFuzzer, which tools/faults/fuzz links. Built with the rest, so that they keep
+        // compiling.
         module(
             "Fuzzing",
             uses: """

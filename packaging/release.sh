@@ -1,5 +1,5 @@
 # Builds the programs so that they run on other machines, and lays out what is installed. Sourced by tools/package and
-# tools/install, after tools/dependencies.sh and tools/build.sh; `here` is the checkout.
+# tools/install, after tools/lib/dependencies.sh and tools/lib/build.sh; `here` is the checkout.
 
 # A failed build ends the script, although its output is captured.
 shopt -s inherit_errexit
@@ -92,7 +92,7 @@ install_release() { # release prefix
     for program in "${programs[@]:1}"; do ln -sfn martlet "$prefix/bin/$program"; done
     # For `kubectl martlet`.
     ln -sfn martlet "$prefix/bin/kubectl-martlet"
-    "$here/tools/install-plugins" "$release" "$prefix/lib/martlet/plugins"
+    "$here/tools/lib/install-plugins" "$release" "$prefix/lib/martlet/plugins"
     install -D -m 0644 -t "$prefix/share/martlet" "$here"/packaging/kubernetes/*.yaml
     install -D -m 0644 -t "$prefix/share/martlet/setup" "$here"/packaging/{setup/*,martlet.service,config.yaml}
     install_documents "$prefix"

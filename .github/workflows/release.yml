@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-          # tools/check-instructions reads the history.
+          # tools/checks/check-instructions reads the history.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v3
         with:

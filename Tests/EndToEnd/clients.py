@@ -1,4 +1,4 @@
-"""Fetches each real client when a test first needs it. `tools/fetch-clients --help` lists the names.
+"""Fetches each real client when a test first needs it. `tools/lib/fetch-clients --help` lists the names.
 
     program = fetch("promtool") / "promtool"
 
@@ -21,7 +21,7 @@ ENVIRONMENT = {**os.environ, "MARTLET_CLIENTS": str(CLIENTS.absolute())}
 
 @functools.cache
 def try_to_fetch(name: str) -> subprocess.CompletedProcess[str]:
-    words = [ROOT / "tools/fetch-clients", name]
+    words = [ROOT / "tools/lib/fetch-clients", name]
     return subprocess.run(words, env=ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
 
@@ -29,7 +29,7 @@ def fetch(name: str) -> pathlib.Path:
     """Returns the client's directory, which a Debian package does not use. Skips the test if the fetch fails."""
     done = try_to_fetch(name)
     if done.returncode != 0:
-        # Not pytest.skip, because tools/stress runs without pytest.
+        # Not pytest.skip, because tools/faults/stress runs without pytest.
         raise unittest.SkipTest(f"{name} could not be fetched: {done.stderr.strip()}")
     return CLIENTS.absolute() / name
 

@@ -1,6 +1,6 @@
 """Kills a control plane while clients write to it over HTTPS, and looks for what it had acknowledged.
 
-Needs Python's own library only; `tools/stress kill` runs it.
+Needs Python's own library only; `tools/faults/stress kill` runs it.
 
 usage: python3 crash.py ROUNDS [SEED]
 

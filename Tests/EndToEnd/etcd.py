@@ -1,4 +1,4 @@
-"""A real etcd that a test starts, pauses and kills. tools/clients.sh fetches two versions from Debian."""
+"""A real etcd that a test starts, pauses and kills. tools/lib/clients.sh fetches two versions from Debian."""
 import json
 import os
 import shutil

@@ -1,8 +1,8 @@
 """Kills, pauses and parts the members of a cluster, and disturbs what they send, while clients
 write, read and watch, and has what they saw checked.
 
-Needs Python's own library, iproute2, nftables and util-linux; `tools/stress partition` and
-`tools/stress etcd` run it. Everything that happens follows from one seed, but for when exactly.
+Needs Python's own library, iproute2, nftables and util-linux; `tools/faults/stress partition` and
+`tools/faults/stress etcd` run it. Everything that happens follows from one seed, but for when exactly.
 
 Exit status: 0 if all is well, 1 if a promise is broken, 77 if this machine has no network
 namespaces to give (--loopback does without, and without partitions).

@@ -1,4 +1,4 @@
-"""Runs kubectl, in the versions that tools/clients.sh fetches."""
+"""Runs kubectl, in the versions that tools/lib/clients.sh fetches."""
 
 import json
 import os

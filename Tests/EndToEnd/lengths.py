@@ -1,4 +1,4 @@
-"""Makes the lists, maps and strings of every kind long, alone and together. `tools/stress lengths` runs it.
+"""Makes the lists, maps and strings of every kind long, alone and together. `tools/faults/stress lengths` runs it.
 
 No process may end, stored objects must stay readable and deletable, and doubling a length may cost 2.5 times the work.
 """
@@ -124,7 +124,7 @@ class Run:
             if len(rest) > 1 and (remaining := self.problems(rest)):
                 case, problems = rest, remaining
         self.refusals.pop(name_of(case), None)
-        command = f"tools/stress lengths --length {self.length} --case {shlex.quote(name_of(case))}"
+        command = f"tools/faults/stress lengths --length {self.length} --case {shlex.quote(name_of(case))}"
         self.findings.append(f"{command}\n    {'; '.join(problems)}")
         return "FAILED: " + "; ".join(problems)
 
@@ -135,7 +135,7 @@ class Run:
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="tools/stress lengths", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tools/faults/stress lengths", description=__doc__)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 31))
     parser.add_argument("--length", type=int, default=4000)
     parser.add_argument("--only", type=re.compile, default="")

@@ -1,6 +1,6 @@
 """Kills members of a cluster of three while clients write, and looks for what was acknowledged.
 
-Needs Python's own library only; `tools/stress members` runs it.
+Needs Python's own library only; `tools/faults/stress members` runs it.
 
 usage: python3 members.py ROUNDS [SEED]
 

@@ -68,7 +68,7 @@ class ControlPlane:
 
     #: All that were made, so that a test that fails leaves none behind.
     made = []
-    #: For servers that expect other members. tools/stress keeps the defaults.
+    #: For servers that expect other members. tools/faults/stress keeps the defaults.
     member_flags = ()
 
     def __init__(self, folder, *flags):

@@ -1,4 +1,4 @@
-"""A short run of `tools/stress lengths`, and what happens to objects that exceed the limits of a component."""
+"""A short run of `tools/faults/stress lengths`, and what happens to objects that exceed the limits of a component."""
 
 import collections
 import random

@@ -1,6 +1,6 @@
 """A control plane in which each of the three components is Kubernetes' own or Martlet's.
 
-MARTLET_KUBERNETES is the directory with Kubernetes' binaries (default: conda-forge's, from tools/clients.sh)."""
+MARTLET_KUBERNETES is the directory with Kubernetes' binaries (default: conda-forge's, from tools/lib/clients.sh)."""
 
 import http.client
 import json

@@ -1,6 +1,6 @@
 """Keeps two clusters under steady churn, and checks that the memory of each member levels off.
 
-`tools/stress soak` runs it. One cluster has the built-in store, and the other has etcd. Both have three members.
+`tools/faults/stress soak` runs it. One cluster has the built-in store, and the other has etcd. Both have three members.
 """
 import argparse
 import os
@@ -160,7 +160,7 @@ class Soak:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="tools/stress soak")
+    parser = argparse.ArgumentParser(prog="tools/faults/stress soak")
     parser.add_argument("--minutes", type=float, default=60)
     parser.add_argument("--store", choices=["built-in", "etcd"])
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))

@@ -1,4 +1,4 @@
-"""Small checkouts for tools/build.sh, and a `swift` that records its calls."""
+"""Small checkouts for tools/lib/build.sh, and a `swift` that records its calls."""
 
 import os
 import pathlib
@@ -22,10 +22,10 @@ class Machine:
 
     def checkout(self, name, **sources):
         checkout = self.root / name
-        for directory in ("Sources", "Tests", "tools", "docs", "examples"):
+        for directory in ("Sources", "Tests", "tools/lib", "docs", "examples"):
             (checkout / directory).mkdir(parents=True)
         for script in ("dependencies.sh", "build.sh"):
-            shutil.copy(ROOT / "tools" / script, checkout / "tools")
+            shutil.copy(ROOT / "tools/lib" / script, checkout / "tools/lib")
         (checkout / "Package.swift").write_text('.package(url: "nio", from: "2")\n')
         for stem, text in sources.items():
             (checkout / f"Sources/{stem}.swift").write_text(text)
@@ -33,7 +33,7 @@ class Machine:
 
     def build(self, checkout, **variables):
         """Returns the process, and the directory of the last build."""
-        script = """set -euo pipefail; here=$PWD; . tools/dependencies.sh; . tools/build.sh
+        script = """set -euo pipefail; here=$PWD; . tools/lib/dependencies.sh; . tools/lib/build.sh
             build() { copy_sources; swift_build; }; open_cache; choose_debug_build; in_cache "$debug" build"""
         environment = {name: value for name, value in os.environ.items() if name not in ("CI", "MARTLET_INCREMENTAL")}
         environment |= {"PATH": f"{self.root}:{os.environ['PATH']}", "CALLS": str(self.calls)}

@@ -1,4 +1,4 @@
-"""Runs tools/build.sh in small checkouts, with a `swift` that records its calls."""
+"""Runs tools/lib/build.sh in small checkouts, with a `swift` that records its calls."""
 
 import os
 

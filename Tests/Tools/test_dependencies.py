@@ -24,7 +24,7 @@ class Machine:
         (self.path / name).chmod(0o755)
 
     def run(self, script):
-        script = f"set -euo pipefail; . tools/dependencies.sh; . tools/debian.sh; {script}"
+        script = f"set -euo pipefail; . tools/lib/dependencies.sh; . tools/lib/debian.sh; {script}"
         done = subprocess.run(["bash", "-c", script], cwd=ROOT, env={"PATH": str(self.path)},
                               capture_output=True, text=True)
         return done.returncode, done.stdout + done.stderr
@@ -35,7 +35,8 @@ def machine(tmp_path):
     return Machine(tmp_path)
 
 
-@pytest.mark.parametrize("tool", ["tools/run", "tools/test", "tools/test Raft", "tools/test core", "tools/simulate"])
+@pytest.mark.parametrize(
+    "tool", ["tools/run", "tools/test", "tools/test Raft", "tools/test core", "tools/faults/simulate"])
 def test_everything_that_is_missing_is_named_at_once(machine, tool):
     machine.add("pkg-config", '[ "$2" != libsodium ] && [ "$2" != yaml-0.1 ]')
     status, said = machine.run(tool)

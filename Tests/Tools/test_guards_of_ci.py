@@ -36,7 +36,7 @@ def test_ci_fails_for_a_skipped_test(tmp_path, test, passes_in_ci):
 
 
 def test_a_stage_stops_at_its_first_error_and_prints_its_times():
-    script = """set -euo pipefail; . tools/dependencies.sh; . tools/stages.sh
+    script = """set -euo pipefail; . tools/lib/dependencies.sh; . tools/lib/stages.sh
         broken() { false; echo continued; }
         stage good true; start_stage bad broken; finish_stage broken; echo continued"""
     done = run("bash", "-c", script, cwd=ROOT)
@@ -46,13 +46,13 @@ def test_a_stage_stops_at_its_first_error_and_prints_its_times():
 
 
 def test_the_watchdog_passes_output_and_status_on():
-    done = run(ROOT / "tools/watchdog", "600", "sh", "-c", "echo one; echo two >&2; exit 3")
+    done = run(ROOT / "tools/lib/watchdog", "600", "sh", "-c", "echo one; echo two >&2; exit 3")
     assert (done.returncode, done.stdout) == (3, "one\ntwo\n")
 
 
 def test_the_watchdog_names_the_test_that_hangs():
     lines = '◇ Test "ends" started.\n◇ Test hangs() started.\n✔ Test "ends" passed after 1 seconds.'
-    done = run(ROOT / "tools/watchdog", "10", "sh", "-c", 'echo "$0"; setsid sleep 1000; echo woke', lines)
+    done = run(ROOT / "tools/lib/watchdog", "10", "sh", "-c", 'echo "$0"; setsid sleep 1000; echo woke', lines)
     assert done.returncode == 124
     assert done.stdout.endswith("was killed\nerror: the test hangs() did not end\n")
 
@@ -73,7 +73,7 @@ def test_modules_declare_their_imports_and_keep_their_layer(tmp_path, low, high,
         (tmp_path / name / "a.swift").write_text(source)
         dependencies = [{"target": [used, None]} for used in uses]
         targets.append({"name": name, "path": name, "type": "regular", "dependencies": dependencies})
-    done = run(ROOT / "tools/check-modules", tmp_path, input=json.dumps({"targets": targets}))
+    done = run(ROOT / "tools/checks/check-modules", tmp_path, input=json.dumps({"targets": targets}))
     assert done.returncode == (1 if problem else 0) and problem in done.stderr
 
 

@@ -1,4 +1,4 @@
-"""tools/check-instructions, on small histories."""
+"""tools/checks/check-instructions, on small histories."""
 
 import json
 import pathlib
@@ -25,7 +25,8 @@ class History:
         self.git("commit", "-m", message)
 
     def check(self):
-        done = subprocess.run([ROOT / "tools/check-instructions", self.directory], capture_output=True, text=True)
+        command = [ROOT / "tools/checks/check-instructions", self.directory]
+        done = subprocess.run(command, capture_output=True, text=True)
         assert done.returncode == (1 if done.stderr else 0), done.stderr
         return done.stderr
 
@@ -35,7 +36,7 @@ def history(tmp_path):
     history = History(tmp_path)
     history.commit("first", {"get": 90, "put": 200})
     history.commit("a rise before the rule", {"get": 100, "put": 200})
-    history.commit("the rule", "", "tools/check-instructions")
+    history.commit("the rule", "", "tools/checks/check-instructions")
     return history
 
 

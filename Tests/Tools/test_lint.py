@@ -1,4 +1,4 @@
-"""Runs a copy of tools/lint in a temporary git repository."""
+"""Runs a copy of tools/checks/lint in a temporary git repository."""
 
 import os
 import pathlib
@@ -23,11 +23,12 @@ class Repository:
         # A git hook sets variables that would point git to the real repository.
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
         self.environment["MARTLET_LINT_VENV"] = VENV
-        shutil.copytree(ROOT / "tools/lint-config", root / "tools/lint-config")
-        shutil.copy(ROOT / "tools/lint", root / "tools")
-        shutil.copy(ROOT / "tools/dependencies.sh", root / "tools")
-        self.exempt = root / "tools/lint-config/exempt.txt"
-        self.exempt.write_text("tools/dependencies.sh\ntools/lint\n")
+        shutil.copytree(ROOT / "tools/checks/lint-config", root / "tools/checks/lint-config")
+        shutil.copy(ROOT / "tools/checks/lint", root / "tools/checks")
+        (root / "tools/lib").mkdir()
+        shutil.copy(ROOT / "tools/lib/dependencies.sh", root / "tools/lib")
+        self.exempt = root / "tools/checks/lint-config/exempt.txt"
+        self.exempt.write_text("tools/lib/dependencies.sh\ntools/checks/lint\n")
         self.git("init", "-q")
 
     def git(self, *arguments):
@@ -44,7 +45,7 @@ class Repository:
 
     def lint(self, *arguments):
         return subprocess.run(
-            [self.root / "tools/lint", *arguments],
+            [self.root / "tools/checks/lint", *arguments],
             cwd="/",
             env=self.environment,
             stdout=subprocess.PIPE,
@@ -165,7 +166,7 @@ def test_entry_of_a_missing_file_fails(repository):
     repository.add_exempt("tools/old.py", "")
     (repository.root / "tools/old.py").unlink()
     output = repository.assert_fails("exempt.txt")
-    assert "tools/old.py no longer exists: remove it from tools/lint-config/exempt.txt" in output
+    assert "tools/old.py no longer exists: remove it from tools/checks/lint-config/exempt.txt" in output
 
 
 def test_source_archive_is_checked(repository):
@@ -177,11 +178,11 @@ def test_source_archive_is_checked(repository):
 
 
 def test_linter_that_cannot_be_installed_fails(repository, tmp_path):
-    repository.add("tools/lint-config/requirements.txt", "--no-index\nruff==0\n")
+    repository.add("tools/checks/lint-config/requirements.txt", "--no-index\nruff==0\n")
     repository.environment["MARTLET_LINT_VENV"] = str(tmp_path / "venv")
     result = repository.lint()
     assert result.returncode == 1
-    assert "could not install the packages of tools/lint-config/requirements.txt" in result.stdout
+    assert "could not install the packages of tools/checks/lint-config/requirements.txt" in result.stdout
 
 
 def test_linters_write_nothing_into_the_repository(repository):
@@ -196,4 +197,4 @@ def test_linters_write_nothing_into_the_repository(repository):
 def test_usage(repository, argument, status):
     result = repository.lint(argument)
     assert result.returncode == status
-    assert "usage: tools/lint" in result.stdout
+    assert "usage: tools/checks/lint" in result.stdout

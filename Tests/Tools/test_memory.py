@@ -1,4 +1,4 @@
-"""What keeps memory from growing: a rule for the sources, and the verdict of `tools/stress soak`."""
+"""What keeps memory from growing: a rule for the sources, and the verdict of `tools/faults/stress soak`."""
 
 import pathlib
 import random

@@ -1,4 +1,4 @@
-"""The verdict of `tools/simulate --mutations`, with a simulator and unit tests whose results are scripted."""
+"""The verdict of `tools/faults/simulate --mutations`, with a simulator and unit tests whose results are scripted."""
 
 import pathlib
 import subprocess
@@ -29,7 +29,7 @@ def test_no_defect_may_escape(tmp_path, statuses, passes, line):
     simulator.chmod(0o755)
     names = [f"defect{number}-{status}\n" for number, status in enumerate(statuses)]
     simulator.with_suffix(".defects").write_text("".join(names) + "snapshotOfALeaderOfOld\n")
-    done = subprocess.run([ROOT / "tools/mutation-score", simulator], capture_output=True, text=True)
+    done = subprocess.run([ROOT / "tools/faults/mutation-score", simulator], capture_output=True, text=True)
     assert done.returncode == (0 if passes else 1), done.stdout + done.stderr
     assert line in done.stdout
 
@@ -45,6 +45,6 @@ def test_a_named_test_fails_with_its_defect_and_only_then(tmp_path, without, pla
     tests = tmp_path / "tests"
     tests.write_text(f'#!/bin/sh\n[ -n "$MARTLET_DEFECT" ] && exit {planted}\nexit {without}\n')
     tests.chmod(0o755)
-    done = subprocess.run([ROOT / "tools/test-defects", tests], capture_output=True, text=True)
+    done = subprocess.run([ROOT / "tools/faults/test-defects", tests], capture_output=True, text=True)
     assert done.returncode == (1 if line else 0), done.stdout + done.stderr
     assert line in done.stderr if line else "snapshotOfALeaderOfOld" in done.stdout

@@ -18,8 +18,8 @@ def run(*words, cwd=ROOT, **variables):
 
 
 def test_only_the_store_and_the_simulator_change_the_simulation_seed(tmp_path):
-    (tmp_path / "tools").mkdir()
-    tool = shutil.copy(ROOT / "tools/plant-defects", tmp_path / "tools")
+    (tmp_path / "tools/faults").mkdir(parents=True)
+    tool = shutil.copy(ROOT / "tools/faults/plant-defects", tmp_path / "tools/faults")
     seeds = []
     for directory in ("Sources/Store/Raft", "docs", "Sources/Wire/Wire", "Tests/Support/StoreSimulator"):
         (tmp_path / directory).mkdir(parents=True)
@@ -28,7 +28,7 @@ def test_only_the_store_and_the_simulator_change_the_simulation_seed(tmp_path):
     assert seeds[0] == seeds[1] == seeds[2] != seeds[3]
 
 
-@pytest.mark.parametrize("file", ["Tests/EndToEnd/requirements.txt", "tools/lint-config/requirements.txt"])
+@pytest.mark.parametrize("file", ["Tests/EndToEnd/requirements.txt", "tools/checks/lint-config/requirements.txt"])
 def test_python_packages_are_pinned(file):
     for line in (ROOT / file).read_text().splitlines():
         assert re.fullmatch(r"#.*|[\w.-]+==[\w.]+", line)
@@ -45,7 +45,7 @@ def test_python_packages_are_pinned(file):
 )
 def test_skipped_swift_tests_are_listed(tmp_path, line, is_listed, passes_in_ci):
     (tmp_path / "log").write_text(line + "\n")
-    script = 'set -euo pipefail; . tools/dependencies.sh; . tools/stages.sh; report_skipped_tests "$0"'
+    script = 'set -euo pipefail; . tools/lib/dependencies.sh; . tools/lib/stages.sh; report_skipped_tests "$0"'
     for ci, passes in (("", True), ("true", passes_in_ci)):
         done = run("bash", "-c", script, tmp_path / "log", CI=ci)
         assert (done.returncode == 0, "SKIPPED: " in done.stderr) == (passes, is_listed)

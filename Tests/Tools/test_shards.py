@@ -1,4 +1,4 @@
-"""tools/shard-tests, with a program that lists and selects tests as Swift Testing does."""
+"""tools/lib/shard-tests, with a program that lists and selects tests as Swift Testing does."""
 
 import json
 import pathlib
@@ -32,7 +32,7 @@ sys.exit(int(os.environ["STATUS"]) if "ATests.alone()" in tests else 0 if tests 
 def run(tmp_path, *words, status=0, events="", **variables):
     (tmp_path / "tests").write_text(PROGRAM)
     (tmp_path / "tests").chmod(0o755)
-    command = [sys.executable, ROOT / "tools/shard-tests", tmp_path / "tests", *words]
+    command = [sys.executable, ROOT / "tools/lib/shard-tests", tmp_path / "tests", *words]
     variables |= {"STATUS": str(status), "EVENTS": events}
     done = subprocess.run(command, env=variables, capture_output=True, text=True)
     return done.returncode, sorted(done.stdout.splitlines())

@@ -58,7 +58,7 @@ EXPERIMENTS = [
 def install_strategies(build: Path, plugins: Path) -> None:
     plugins.mkdir(mode=0o755)
     source = build if (build / "libmartlet-spread.so").exists() else build.parent / "lib/martlet/plugins"
-    subprocess.run([ROOT / "tools/install-plugins", source, plugins], check=True)
+    subprocess.run([ROOT / "tools/lib/install-plugins", source, plugins], check=True)
     subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-I", ROOT / "Sources/SchedulerPlugins/CSchedulerABI/include",
                     ROOT / "examples/strategies/gpu-sharing.c", "-o", plugins / "libmartlet-example.so"],
                    check=True, umask=0o022)

@@ -1,7 +1,7 @@
 // Kubernetes handles text as bytes and code points. Swift's strings work on grapheme clusters, so that a slash with a
 // combining accent is no slash, and compare their normal forms, so that two user names can be one. This module has
 // Kubernetes' meaning under Swift's names, and takes precedence in each file that imports it or Wire.
-// `tools/check-text` finds calls that still go to Swift's functions. See docs/decisions/0021-text-is-bytes.md.
+// `tools/checks/check-text` finds calls that still go to Swift's functions. See docs/decisions/0021-text-is-bytes.md.
 
 internal import Glibc
 

@@ -8,7 +8,7 @@ import StoreCore
     import Musl
 #endif
 
-/// Truncates traces of a store's disk calls at every position. `tools/stress crash-points` runs this program.
+/// Truncates traces of a store's disk calls at every position. `tools/faults/stress crash-points` runs this program.
 @main
 struct Main {
     static func main() async throws {

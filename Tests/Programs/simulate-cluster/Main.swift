@@ -8,7 +8,7 @@ import StoreSimulator
     import Musl
 #endif
 
-/// Runs whole clusters in simulated worlds. See tools/simulate for the usage.
+/// Runs whole clusters in simulated worlds. See tools/faults/simulate for the usage.
 @main
 struct Main {
     static func main() throws {

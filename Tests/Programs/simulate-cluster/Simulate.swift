@@ -101,7 +101,7 @@ struct Simulate<Machine: SimulatedMachine> {
             + (options.isFullDisk ? " --full-disk" : "") + (options.grows ? " --grow" : "")
             + (options.hasSlowDisks ? " --slow-disks" : "") + (options.stopsCleanly ? " --clean-stops" : "")
         print(
-            "again: tools/simulate --seed \(seed) --trace\(kind)\(members)\(seconds)\(defect)"
+            "again: tools/faults/simulate --seed \(seed) --trace\(kind)\(members)\(seconds)\(defect)"
                 + faults.joined())
         if let file = options.historyFile, let history = report.history {
             try save(history.text, file)

@@ -2,8 +2,8 @@ import Glibc
 
 /// Selects the seeds of tests by `MARTLET_SEEDS`, and shortens long tests unless it is `all`.
 ///
-/// After a failure, `tools/shard-tests` prints the command that repeats the test. That command selects the test's last
-/// parameter, if its label is `seed`.
+/// After a failure, `tools/lib/shard-tests` prints the command that repeats the test. That command selects the test's
+/// last parameter, if its label is `seed`.
 package enum Seeds {
     package static let selection: SeedSelection = {
         let text: String = unsafe getenv("MARTLET_SEEDS").map { unsafe String(cString: $0) } ?? ""

@@ -1,2 +1,2 @@
-// `git archive` replaces the placeholder, and so does tools/build.sh in its copy of the sources.
+// `git archive` replaces the placeholder, and so does tools/lib/build.sh in its copy of the sources.
 #define MARTLET_COMMIT "$Format:%H$"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Builds and runs the Swift tests in the build cache. Sourced after tools/build.sh.
+# Builds and runs the Swift tests in the build cache. Sourced after tools/lib/build.sh.
 
 : "${here:?is the checkout}"
 # A test that takes longer is considered to hang.
@@ -57,7 +57,7 @@ run_unit_tests() { # --filter or --skip, with a regular expression...
     local -x SWIFT_DETERMINISTIC_HASHING=1 NO_COLOR=1
     # These suites have no input without the recordings.
     [ -n "${MARTLET_SHARED:-}" ] || set -- "$@" --skip 'WireTests\.(RoundTripTests|TranscodeFixtureTests)'
-    "$here/tools/watchdog" "$test_seconds_max" "$here/tools/shard-tests" "$PWD/$unit_tests" "$@" \
+    "$here/tools/lib/watchdog" "$test_seconds_max" "$here/tools/lib/shard-tests" "$PWD/$unit_tests" "$@" \
         | filter_build_output | tee "$log" | filter_test_output || status=$?
     [ -z "${REWRITE_CASES:-}" ] || rsync --recursive --checksum --existing --include '*/' --include 'Cases/**' \
         --exclude '*' Tests "$here"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Fetches the real clients that Tests/EndToEnd uses. Sourced after tools/debian.sh; `here` is the checkout.
+# Fetches the real clients that Tests/EndToEnd uses. Sourced after tools/lib/debian.sh; `here` is the checkout.
 
 clients=${MARTLET_CLIENTS:-${here:?is the checkout}/.build/clients}
 # The version of Kubernetes' components and of the newer kubectl. Debian releases fix the versions of etcd, promtool,

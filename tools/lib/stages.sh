@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs the stages of tools/test, and prints the wall and CPU time of each. Sourced after tools/dependencies.sh.
+# Runs the stages of tools/test, and prints the wall and CPU time of each. Sourced after tools/lib/dependencies.sh.
 
 stage_logs=$(mktemp -d)
 declare -gA background=()

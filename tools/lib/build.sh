@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Builds in a cache outside the checkout, so that a new clone compiles only what differs from the last build.
-# Sourced after tools/dependencies.sh; `here` is the checkout.
+# Sourced after tools/lib/dependencies.sh; `here` is the checkout.
 #
 # SwiftPM recognizes files by path and time, and a clone has new ones of both. So the sources are copied by content to a
 # fixed path and built there. The cache holds no test results, and can be deleted at any time.
@@ -153,7 +153,7 @@ copy_products() { # configuration file...
         cp --reflink=auto ".build/$1/$file" "$to/.new"
         mv -f "$to/.new" "$to/$file"
     done
-    "$here/tools/install-plugins" "$to"
+    "$here/tools/lib/install-plugins" "$to"
 }
 
 # Builds martlet and its strategies in the current directory, and copies them to the checkout. If the caller has set

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Takes programs out of Debian's archive, without root and without installing them. Sourced after tools/dependencies.sh.
+# Takes programs out of Debian's archive, without root and without installing them. Sourced after
+# tools/lib/dependencies.sh.
 #
 # MARTLET_DEBIAN_MIRROR is the archive's URL (default: the one that apt uses, on Debian).
 
