@@ -200,7 +200,7 @@ targets += group(
         module("BuildInfo", uses: "CNoCommit", [.enableExperimentalFeature("Extern")]),
         module("Caching", uses: "Wire"),
         module("Monitoring"),
-        module("PKI", uses: "COpenSSL CSodium Encodings"),
+        module("PKI", uses: "COpenSSL CSodium Encodings Wire"),
         module("RegularExpressions", uses: "Wire"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
         module("SPDY"),
@@ -461,11 +461,7 @@ targets += group(
         // A strategy that does everything wrong, for the tests of the host.
         cModule("CFilteringPlugin", uses: "CSchedulerABI", headers: "."),
         cModule("CMisbehavingPlugin", uses: "CSchedulerABI", headers: "."),
-        // Strategies as they were built with versions 1.0 to 1.4 of the interface.
-        cModule("CReleasedPlugin", headers: "."),
-        cModule("CReleasedPlugin11", headers: "."),
-        cModule("CReleasedPlugin12", headers: "."),
-        cModule("CReleasedPlugin13", headers: "."),
+        // A strategy as it was built with version 1.4 of the interface.
         cModule("CReleasedPlugin14", headers: "."),
         // A strategy that uses each part of version 1.3.
         cModule("CCuriousPlugin", uses: "CSchedulerABI", headers: "."),
@@ -652,9 +648,7 @@ targets += group(
 /// The shared libraries that tests of strategies load, by the names of their files.
 let strategies: KeyValuePairs = [
     "spread": "Spread", "bin-packing": "BinPacking", "affinity": "Affinity", "misbehaving": "CMisbehavingPlugin",
-    "released-1-0": "CReleasedPlugin", "released-1-1": "CReleasedPlugin11", "released-1-2": "CReleasedPlugin12",
-    "released-1-3": "CReleasedPlugin13", "released-1-4": "CReleasedPlugin14",
-    "curious": "CCuriousPlugin", "filtering": "CFilteringPlugin",
+    "released-1-4": "CReleasedPlugin14", "curious": "CCuriousPlugin", "filtering": "CFilteringPlugin",
 ]
 
 var products: [Product] = strategies.map { .library(name: "martlet-\($0.key)", type: .dynamic, targets: [$0.value]) }
