@@ -9,11 +9,8 @@ public final class ClusterConnection: Sendable {
         /// Empty for the certificate that the kubeconfig was loaded with.
         var certificatePEM: [UInt8] = []
         var pooled: HTTPClient?
-        var multiplexed: MultiplexedClient?
         var streams: HTTP2Pool?
     }
-
-    private enum Carrier { case http1, oneHTTP2Connection, http2Pool }
 
     /// They last as long as the process, so a request that a command has abandoned can still end.
     private static let commandLoops: HTTPClientLoops = HTTPClientLoops(threadCount: 1)
@@ -21,7 +18,7 @@ public final class ClusterConnection: Sendable {
     public let config: Kubeconfig
     private let configuration: HTTPClientConfiguration
     private let loops: HTTPClientLoops
-    private let carrier: Carrier
+    private let prefersHTTP2: Bool
     private let clients: Mutex<Clients>
 
     /// - Parameter loops: May be shared with other connections.
@@ -36,7 +33,7 @@ public final class ClusterConnection: Sendable {
         self.config = config
         self.configuration = configuration
         self.loops = loops
-        carrier = .http1
+        prefersHTTP2 = false
         clients = Mutex(Clients(pooled: try HTTPClient(configuration, loops: loops)))
     }
 
@@ -51,23 +48,24 @@ public final class ClusterConnection: Sendable {
         self.config = config
         self.configuration = configuration
         loops = Self.commandLoops
-        carrier = .http2Pool
+        prefersHTTP2 = true
         clients = Mutex(Clients(pooled: try HTTPClient(configuration, loops: Self.commandLoops)))
     }
 
-    /// Has the settings and event loops of `other`, but sends its requests over one HTTP/2 connection of its own, as
-    /// Kubernetes' clients do. Uploads still use HTTP/1.1.
+    /// Has the settings and event loops of `other`, but sends its requests over an HTTP/2 connection of its own, and
+    /// opens another only when that is full, as Kubernetes' clients do. Uploads still use HTTP/1.1.
     public init(multiplexedLike other: ClusterConnection) {
         config = other.config
         configuration = other.configuration
         loops = other.loops
-        carrier = .oneHTTP2Connection
+        prefersHTTP2 = true
         clients = Mutex(Clients())
     }
 
-    /// Closes all connections and ends the event loops. Must be called once for all that share them.
+    /// Closes its connections. One that was created for HTTP/1.1 also ends the event loops, and with them the connections
+    /// of all that share them: call only one of those.
     public func shutdown() async {
-        guard carrier != .http2Pool else {
+        guard !prefersHTTP2 else {
             let last: Clients = clients.withLock { $0 }
             last.pooled?.retire()
             await last.streams?.close()
@@ -84,11 +82,8 @@ public final class ClusterConnection: Sendable {
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         try await config.send(request, mayRepeat: upload == nil, status: \HTTPClientResponse.status) {
             request, credential throws(HTTPClientError) in
-            if carrier == .oneHTTP2Connection, upload == nil {
-                return try await client(\.multiplexed, for: credential, MultiplexedClient.init).send(request)
-            }
             // Only the other client follows redirects.
-            if carrier == .http2Pool, upload == nil,
+            if prefersHTTP2, upload == nil,
                 let response = try await client(\.streams, for: credential, HTTP2Pool.init).send(request),
                 !request.isRedirected(by: response.status)
             {

@@ -63,18 +63,18 @@ public final class HTTP2Client: Sendable {
         }
     }
 
-    /// Begins a request.
+    /// Begins a POST.
     ///
     /// - Parameter timeout: For all of the response; nil for one without an end.
     /// - Throws: Why the connection has ended.
     public func begin(
-        _ method: HTTPMethod = .post, target: String, headers: HTTPHeaders, timeout: Duration? = nil
+        target: String, headers: HTTPHeaders, timeout: Duration? = nil
     ) async throws(HTTPClientError) -> HTTP2Call {
         var fields = headers
         for (name, value) in commonHeaders { fields.add(name, value) }
         let (headers, authority) = (fields, authority)
         let stream = try await connection.onLoop {
-            $0.begin(method, target: target, authority: authority, headers: headers, timeout: timeout)
+            $0.begin(.post, target: target, authority: authority, headers: headers, timeout: timeout)
         }.get()
         return HTTP2Call(connection, stream)
     }

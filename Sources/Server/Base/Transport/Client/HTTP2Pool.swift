@@ -69,6 +69,8 @@ package actor HTTP2Pool {
                 case .unreachable(_, .refusedRequest): continue
                 case .unreachable(_, .connectTimeout): throw error
                 case .unreachable(_, .silence): throw .tls(.handshakeTimedOut(configuration.connectTimeout))
+                // HTTP/1.1 would fail in the same way. Its client words the failures of a proxy.
+                case .unreachable where configuration.proxy == nil: throw error
                 case .malformedResponse, .tls(.handshakeFailed): hasHTTP2 = false
                 default: return nil
                 }
