@@ -23,12 +23,16 @@ build_release() {
         rm -f "$here/.build/release/martlet.inputs"
         in_cache release build_martlet release swift_build -c release
     fi
+    check_replacements "$here/.build/release/martlet" || fail "do not use this build"
+    printf '%s\n' "$here/.build/release"
+}
+
+# Fails unless a binary calls what CPortability has in place of functions of Swift's runtime.
+check_replacements() { # binary
     local replaced=(string_comparison.c)
     # As in Package.swift, later versions keep their own Mutex.
     [[ $(swift --version 2>&1) != *'Swift version 6.3'* ]] || replaced+=(mutex.c)
-    "$here/packaging/replacements.py" "$here/.build/release/martlet" \
-        "${replaced[@]/#/"$here"/Sources/Server/Base/CPortability/}" || fail "do not use this build"
-    printf '%s\n' "$here/.build/release"
+    "$here/packaging/replacements.py" "$1" "${replaced[@]/#/"$here"/Sources/Server/Base/CPortability/}"
 }
 
 # Upgrades the libraries that a release links statically, or fails before the build.
