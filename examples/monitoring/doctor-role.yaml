@@ -10,7 +10,3 @@ rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
   verbs: [list]
-# The addresses of members that run an older build.
-- apiGroups: [coordination.k8s.io]
-  resources: [leases]
-  verbs: [list]

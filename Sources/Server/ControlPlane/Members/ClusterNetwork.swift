@@ -191,7 +191,7 @@ struct JoinDetails: Equatable {
             case ("contact", 4):
                 guard let number = UInt64(words[1]) else { throw Unreadable() }
                 contacts[number] = .init(name: words[2], peerAddress: words[3])
-            // An earlier version that began alone sends no address for itself. Its heartbeats have one.
+            // A stored membership can lack the address of a member that began alone. Its heartbeats have one.
             case ("contact", 2): continue
             default: throw Unreadable()
             }

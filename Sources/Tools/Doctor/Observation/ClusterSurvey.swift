@@ -24,7 +24,7 @@ package struct ClusterSurvey: Sendable {
             client = try MemberClient(configuration, pathPrefix: kubeconfig.pathPrefix)
         } catch { throw KubeconfigError("--kubeconfig: \(error)") }
         var entry = await client.observe()
-        let listed = await members(of: entry.status, client)
+        let listed = entry.status?.members ?? []
         entry.listed = listed.first { $0.id == entry.status?.me } ?? StoreStatus.Member()
         entry.listed.url = entry.listed.url ?? "\(kubeconfig.tls == nil ? "http" : "https")://\(kubeconfig.authority)"
         let others = listed.filter { $0.id != entry.status?.me }
@@ -44,25 +44,6 @@ package struct ClusterSurvey: Sendable {
         if entry.status != nil || entry.metrics != nil { cluster.leftovers = await client.leftovers() }
         await client.http.shutdown()
         return DoctorReport(cluster)
-    }
-
-    /// Older members publish their addresses only in their Leases.
-    private func members(of status: StoreStatus?, _ client: MemberClient) async -> [StoreStatus.Member] {
-        var members = status?.members ?? []
-        guard members.contains(where: { $0.url == nil }) else { return members }
-        let leases = await client.list(
-            "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases",
-            query: "&labelSelector=apiserver.kubernetes.io%2Fidentity")
-        for lease in leases ?? [] {
-            let holder = lease.field("spec").text("holderIdentity")
-            let address = lease.field("metadata").field("annotations").text("martlet.dev/api-address") ?? ""
-            let parts = address.split(separator: " ")
-            guard parts.count == 2, let index = members.firstIndex(where: { $0.name == holder && $0.url == nil }) else {
-                continue
-            }
-            members[index].url = "https://\(parts[1].contains(":") ? "[\(parts[1])]" : parts[1]):\(parts[0])"
-        }
-        return members
     }
 
     private func visit(_ member: StoreStatus.Member) async -> MemberObservation {
