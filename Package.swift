@@ -487,6 +487,7 @@ targets += group(
 targets += group(
     "Tests/Programs",
     [
+        program("check-replacements", uses: "Threads", linker: standalone),
         program("enumerate-crash-points", uses: "CrashPoints Store StoreCore"),
         program(
             "record-history",
@@ -653,7 +654,9 @@ let strategies: KeyValuePairs = [
 
 var products: [Product] = strategies.map { .library(name: "martlet-\($0.key)", type: .dynamic, targets: [$0.value]) }
 products += ["martlet", "martlet-wire"].map { .executable(name: $0, targets: [$0, "CCommit", "CPortability"]) }
-products += ["martlet-nodes", "record-history"].map { .executable(name: $0, targets: [$0, "CPortability"]) }
+products += ["check-replacements", "martlet-nodes", "record-history"].map {
+    .executable(name: $0, targets: [$0, "CPortability"])
+}
 products += ["PKI", "Transport"].map { .library(name: $0, targets: [$0]) }
 products.append(.library(name: "Fuzzing", type: .static, targets: ["Fuzzing"]))
 
