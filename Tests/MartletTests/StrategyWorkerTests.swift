@@ -64,9 +64,7 @@ struct StrategyWorkerTests {
 
     @Test(
         "decides and explains as in this process while nodes and pods come and go",
-        arguments: Seeds.cases([
-            "bin-packing", "affinity", "released-1-0", "released-1-1", "released-1-2", "released-1-3", "released-1-4",
-        ]))
+        arguments: Seeds.cases(["bin-packing", "affinity", "released-1-4"]))
     func sameWithChanges(id: String) throws {
         defer { removeDirectory() }
         func play(_ strategy: any PluginStrategy) -> (steps: [SchedulingStep], parts: [[ScorePart]]?) {

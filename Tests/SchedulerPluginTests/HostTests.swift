@@ -76,20 +76,6 @@ import Testing
         #expect(host.shadow?.decisions == 4 && host.shadow?.failedCalls == 0)
     }
 
-    @Test func usesAStrategyThatWasBuiltForVersion1_0() throws {
-        let host = host(try PluginDirectory("released-1-0").load("released-1-0"))
-        let answers = try Script.play(nodesAndPods, host: host)
-        #expect(answers.filter { $0.hasPrefix("bind") }.map { $0.suffix(1) } == ["a", "a", "a", "a"])
-        #expect(host.active.id == "released-1-0" && host.failure == nil)
-    }
-
-    @Test func usesAStrategyThatWasBuiltForVersion1_1() throws {
-        let host = host(try PluginDirectory("released-1-1").load("released-1-1"))
-        let answers = try Script.play(nodesAndPods, host: host)
-        #expect(answers.count { $0.hasPrefix("bind") } == 4)
-        #expect(host.active.id == "released-1-1" && host.failure == nil)
-    }
-
     @Test func usesAStrategyThatWasBuiltForVersion1_4() throws {
         let strategy = try PluginDirectory("released-1-4").load("released-1-4")
         #expect(strategy.reads == 256)

@@ -88,9 +88,9 @@ import Testing
 
     /// Changes two bytes of the exported constant, counted from its magic number.
     private func changed(_ offset: Int, to value: UInt16) throws -> String? {
-        let directory = try PluginDirectory("released-1-0") { bytes in
+        let directory = try PluginDirectory("released-1-4") { bytes in
             // Its size, and the magic number.
-            let beginning = [120, 0, 0, 0] + Array("MSCH".utf8)
+            let beginning = [160, 0, 0, 0] + Array("MSCH".utf8)
             for start in 4..<(bytes.count - 8)
             where bytes[start] == beginning[4]
                 && Array(bytes[(start - 4)..<(start + 4)]) == beginning
@@ -99,20 +99,30 @@ import Testing
                 bytes[start + offset + 1] = UInt8(truncatingIfNeeded: value >> 8)
             }
         }
-        return directory.refusal("released-1-0")
+        return directory.refusal("released-1-4")
     }
 
     @Test func refusesOtherVersionsOfTheInterface() throws {
         #expect(
-            try changed(0, to: 0) == "strategy released-1-0 is no scheduling strategy: "
+            try changed(0, to: 0) == "strategy released-1-4 is no scheduling strategy: "
                 + "its magic number is wrong")
-        let speaks = "strategy released-1-0 speaks version"
-        #expect(try changed(4, to: 2) == "\(speaks) 2.0 of the interface, the server 1.5")
+        let speaks = "strategy released-1-4 speaks version"
+        #expect(try changed(4, to: 2) == "\(speaks) 2.4 of the interface, the server 1.5")
         #expect(try changed(6, to: 6) == "\(speaks) 1.6 of the interface, the server 1.5")
         #expect(
-            try changed(-4, to: 64) == "strategy released-1-0 exports a constant of 64 bytes, "
+            try changed(-4, to: 64) == "strategy released-1-4 exports a constant of 64 bytes, "
                 + "which is too short")
     }
+
+    @Test(arguments: [0, 3] as [UInt16])
+    func asksToRebuildALibraryBeforeVersion1_4(minor: UInt16) throws {
+        let built = "strategy released-1-4 was built for version 1.\(minor) of the interface"
+        let remedy = "rebuild it with the current martlet_scheduler.h, or in Rust with abi_minor 4"
+        #expect(try changed(6, to: minor) == "\(built), and the server needs 1.4 or later: \(remedy)")
+    }
+
+    /// The example in Rust declares only these fields.
+    @Test func acceptsAConstantThatEndsAfterGetExtension() throws { #expect(try changed(-4, to: 120) == nil) }
 
     @Test func refusesALibraryUnderAnotherName() throws {
         let directory = try PluginDirectory("spread")

@@ -26,7 +26,7 @@ import Testing
 
     @Test(arguments: try Case.load("added-rules"))
     func addedRules(_ example: Case) throws {
-        try play(example, with: "released-1-2")
+        try play(example, with: "released-1-4")
     }
 
     /// The first line of an example may be `config JSON`.

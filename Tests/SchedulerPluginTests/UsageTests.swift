@@ -108,7 +108,7 @@ import Testing
     }
 
     @Test func isTheOnlyOneThatMakesTheSchedulerReadIt() throws {
-        for id in ["spread", "bin-packing", "affinity", "released-1-3"] {
+        for id in ["spread", "bin-packing", "affinity"] {
             let reads = try Cluster(id, nil).engine.readsUsage
             #expect(!reads)
         }

@@ -36,7 +36,7 @@ pub struct Pod {
 type Create = unsafe extern "C" fn(*const c_char, u64, *mut *mut c_void, *mut c_char, u64) -> i32;
 type Score = unsafe extern "C" fn(*mut c_void, *const Nodes, *const Pod, *mut i32) -> i32;
 
-/// `struct martlet_scheduler_plugin` of version 1.0. Functions that this strategy lacks are None.
+/// The beginning of `struct martlet_scheduler_plugin`. Functions that this strategy lacks are None.
 #[repr(C)]
 pub struct Plugin {
     size: u32,
@@ -87,7 +87,7 @@ pub static martlet_scheduler_plugin: Plugin = Plugin {
     size: std::mem::size_of::<Plugin>() as u32,
     magic: 0x4843_534D,
     abi_major: 1,
-    abi_minor: 0,
+    abi_minor: 4,
     reserved: 0,
     capabilities: 0,
     id: c"example".as_ptr(),

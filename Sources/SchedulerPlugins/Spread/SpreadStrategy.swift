@@ -3,8 +3,7 @@ import StrategyKit
 
 /// Spreads pods like Kubernetes' default profile, with the same parts, weights and integer arithmetic.
 ///
-/// Hosts since version 1.1 of the interface compute the score themselves, with these weights. For older ones it is
-/// computed here, without affinity between pods.
+/// The host computes the score itself, with these weights. The score here lacks affinity between pods.
 struct SpreadStrategy: Strategy {
     var leastAllocated: Int64 = 1
     var balancedAllocation: Int64 = 1

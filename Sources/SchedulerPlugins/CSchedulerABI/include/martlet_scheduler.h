@@ -25,13 +25,13 @@
  * Soft rules: pods have preferences, such as spreading over zones or avoiding a taint. The host adds
  * those that a strategy does not read to its scores, with kube-scheduler's weights, where the range
  * of the strategy's own scores has weight 1. It also avoids `crowded_node`, unless the strategy has
- * MARTLET_READS_PEERS or MARTLET_READS_SOFT_RULES. Since 1.3, for libraries of all versions.
+ * MARTLET_READS_PEERS or MARTLET_READS_SOFT_RULES.
  *
- * Growth: a library is accepted if its major version equals the host's and its minor version is
- * not newer. Structs grow by appending only, and begin with their size in bytes, as the side that
- * filled them in knows it: a field is there if it ends within `size`. A function that is absent is
- * NULL. What does not fit is offered through `get_extension`. Comments name the minor version that
- * a field came with, if it is not 0.
+ * Growth: a library is accepted if its major version equals the host's and its minor version is at
+ * least 4 and not newer. Structs grow by appending only, and begin with their size in bytes, as the
+ * side that filled them in knows it: a field is there if it ends within `size`. A function that is
+ * absent is NULL. What does not fit is offered through `get_extension`. Comments name the minor
+ * version that a field came with, if it is above 4.
  */
 #ifndef MARTLET_SCHEDULER_H
 #define MARTLET_SCHEDULER_H
@@ -58,20 +58,18 @@
 #define MARTLET_READS_PREFERRED_AFFINITY 2ULL /* preferred_affinity */
 #define MARTLET_READS_TAINTS 4ULL             /* avoided_taints */
 #define MARTLET_READS_PEERS 8ULL              /* owner_pods, group_pods */
-/* Since 1.3: */
 #define MARTLET_READS_SOFT_RULES 16ULL  /* spread_scores to device_scores; the host adds nothing */
 #define MARTLET_READS_HOST_SCORES 32ULL /* host_scores */
 #define MARTLET_READS_DEVICES 64ULL     /* devices, device_counts, device_shares */
 #define MARTLET_READS_MIX 128ULL        /* mix */
-/* Since 1.4: */
 #define MARTLET_READS_USAGE 256ULL /* used, expected_usage */
 /* Since 1.5: */
 #define MARTLET_READS_LIMITS 512ULL /* limits */
 
-/* A whole device. Parts of a device are counted in millionths. Since 1.3. */
+/* A whole device. Parts of a device are counted in millionths. */
 #define MARTLET_DEVICE_WHOLE 1000000
 
-/* Largest number of keys in each array of martlet_label_keys. Since 1.3. */
+/* Largest number of keys in each array of martlet_label_keys. */
 #define MARTLET_LABELS_MAX 8
 
 /* Rows of `allocatable`, `requested` and `requests`. Extended resources follow in rows of their
@@ -82,7 +80,7 @@
 #define MARTLET_RESOURCE_PODS 3              /* pods */
 
 /* The devices that ResourceSlices publish for single nodes. Devices that several nodes reach are not
- * listed. Since 1.3. */
+ * listed. */
 struct martlet_devices {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -103,7 +101,7 @@ struct martlet_devices {
 /* A summary of the cluster, from which a strategy can tell what later pods will probably request.
  * The host updates it after a sixteenth of the pods has changed, and then calls `score`, not
  * `rescore`. Its rows are those of `allocatable`, followed by one for each driver of `devices`, in
- * whole devices. Since 1.3. */
+ * whole devices. */
 struct martlet_mix {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -128,7 +126,7 @@ struct martlet_mix {
     const int32_t *device_counts;
 };
 
-/* A label or annotation of nodes that the strategy has selected with `label_keys`. Since 1.3. */
+/* A label or annotation of nodes that the strategy has selected with `label_keys`. */
 struct martlet_node_label {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -142,7 +140,7 @@ struct martlet_node_label {
     const int32_t *value_of_node;
 };
 
-/* A label of pods that the strategy has selected with `label_keys`. Since 1.3. */
+/* A label of pods that the strategy has selected with `label_keys`. */
 struct martlet_pod_label {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -156,7 +154,7 @@ struct martlet_pod_label {
 };
 
 /* The labels and annotations that a strategy reads. The keys are NUL-terminated, end at the first
- * NULL, and live as long as the instance. Since 1.3. */
+ * NULL, and live as long as the instance. */
 struct martlet_label_keys {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -201,10 +199,8 @@ struct martlet_nodes {
     /* Zero. */
     uint32_t reserved;
     /* How many of the pods on each node can run on no other, such as those of a DaemonSet. They
-     * count in `requested`, too. NULL if there are none on any node. Since 1.2. */
+     * count in `requested`, too. NULL if there are none on any node. */
     const int32_t *tied_pods;
-
-    /* Since 1.3: */
 
     /* NULL if no node has a device. */
     const struct martlet_devices *devices;
@@ -213,8 +209,6 @@ struct martlet_nodes {
     const struct martlet_node_label *const *labels;
     /* Number of pointers in labels. */
     uint64_t label_count;
-
-    /* Since 1.4: */
 
     /* Rows cpu and memory: what each node really uses, according to the metrics API. Smoothed over
      * about a minute. A pod that has not been measured yet counts with its expected_usage from the
@@ -285,8 +279,6 @@ struct martlet_pod {
      * may be written to by both, and save work that need not be done again. Never NULL. */
     int32_t *notes;
 
-    /* Since 1.3: */
-
     /* 1 if its controller is a ReplicaSet, StatefulSet or ReplicationController, otherwise 0. */
     int32_t is_replica;
     /* The node that would have more than two thirds of the workload's replicas with this pod, or -1.
@@ -312,8 +304,6 @@ struct martlet_pod {
     const struct martlet_pod_label *const *labels;
     /* Number of pointers in labels. */
     uint64_t label_count;
-
-    /* Since 1.4: */
 
     /* cpu and memory that the pod will probably use: the mean of the measured pods of its workload,
      * or else scoring_requests times the part of their requests that all measured pods use.
@@ -350,7 +340,7 @@ struct martlet_score_part {
     int64_t normalized;
 };
 
-/* How much each of Kubernetes' scores counts, from 0 to 100. Since 1.1. */
+/* How much each of Kubernetes' scores counts, from 0 to 100. */
 struct martlet_weights {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -369,7 +359,7 @@ struct martlet_weights {
 #define MARTLET_LOG_ERROR 3
 
 /* What the host does for a library. May be used until the process ends, from within any function
- * that the host has called. Since 1.1. */
+ * that the host has called. */
 struct martlet_host {
     /* sizeof this struct, as the host knows it. */
     uint32_t size;
@@ -439,7 +429,7 @@ struct martlet_scheduler_plugin {
     /* In which order to schedule a window of waiting pods of equal priority: writes each index
      * from 0 to count - 1 once into order. A window has at most 256 pods. They have not been
      * filtered yet: they have requests, priority and is_replica, and all nodes count as feasible.
-     * May be NULL. Hosts up to minor version 2 do not ask. */
+     * May be NULL. */
     int32_t (*order)(void *instance, const struct martlet_nodes *nodes,
                      const struct martlet_pod *const *pods, uint32_t count, uint32_t *order);
     /* The parts whose weighted sum is the score of one feasible node: writes at most capacity
@@ -450,24 +440,23 @@ struct martlet_scheduler_plugin {
     /* A struct agreed upon under that name, or NULL. May be NULL. */
     const void *(*get_extension)(const char *name);
 
-    /* Offers the host's services, once and before anything else. May be NULL. Since 1.1. */
+    /* Offers the host's services, once and before anything else. May be NULL. */
     void (*connect)(const struct martlet_host *host);
     /* Says that the score is the weighted sum of Kubernetes' own scores, and writes the weights.
      * The host then computes it, which is faster, and does not ask `score`. Any answer but
-     * MARTLET_OK: it is not. May be NULL. Since 1.1. */
+     * MARTLET_OK: it is not. May be NULL. */
     int32_t (*weights)(void *instance, struct martlet_weights *weights);
 
-    /* Selects labels and annotations. Called once, after create. May be NULL. Since 1.3. */
+    /* Selects labels and annotations. Called once, after create. May be NULL. */
     void (*label_keys)(void *instance, struct martlet_label_keys *keys);
     /* Called when a pod that needs devices has got its node. Writes a score for each of the node's
      * devices, starting with scores[0]. Within each pool, the host tries devices with higher scores
-     * first, and takes those that satisfy the claims. Needs MARTLET_READS_DEVICES. May be NULL.
-     * Since 1.3. */
+     * first, and takes those that satisfy the claims. Needs MARTLET_READS_DEVICES. May be NULL. */
     int32_t (*score_devices)(void *instance, const struct martlet_nodes *nodes,
                              const struct martlet_pod *pod, uint32_t node, int32_t *scores);
 
     /* Returns the MARTLET_READS_... of an instance, in place of `capabilities`, for a strategy whose
-     * settings decide what it reads. Called once, after create. May be NULL. Since 1.4. */
+     * settings decide what it reads. Called once, after create. May be NULL. */
     uint64_t (*reads)(void *instance, uint64_t capabilities);
 };
 

@@ -3,6 +3,6 @@
 #define MARTLET_SCHEDULER_HASH_H
 
 #define MARTLET_SCHEDULER_HEADER_SHA256 \
-    "714b48ea8ecaa4aa913720da5249084f16a814016cad947182c4bce419be7016"
+    "c4bafb398cf6cb0cddcebaaaa2a7a9c899b6c954a74c4bdad91a1d937d68ead0"
 
 #endif

@@ -122,8 +122,6 @@ public import SchedulerEngine
 
     /// Bits that the library's version of the interface does not define are ignored.
     private static func reads(_ table: martlet_scheduler_plugin, _ instance: UnsafeMutableRawPointer?) -> UInt64 {
-        if unsafe table.abi_minor < 3 { return unsafe table.capabilities & (MARTLET_READS_SOFT_RULES - 1) }
-        if unsafe table.abi_minor < 4 { return unsafe table.capabilities & (MARTLET_READS_USAGE - 1) }
         let reads: UInt64 = unsafe table.reads?(instance, table.capabilities) ?? table.capabilities
         return unsafe table.abi_minor < 5 ? reads & (MARTLET_READS_LIMITS - 1) : reads
     }

@@ -31,7 +31,9 @@ final class LibraryCopy: Sendable {
         var idle: [String: [PluginImage]] = [:]
     }
 
-    /// The size of the constant in version 1.0 of the interface.
+    /// The oldest minor version of the interface that is accepted.
+    private static let minorMin: Int32 = 4
+    /// The constant may end after `get_extension`.
     private static let sizeMin = 120
 
     /// A copy of the constant. Fields that the library's version of the interface lacks are nil.
@@ -130,6 +132,11 @@ final class LibraryCopy: Sendable {
         guard major == hostMajor, minor <= hostMinor else {
             return "speaks version \(major).\(minor) of the interface, "
                 + "the server \(hostMajor).\(hostMinor)"
+        }
+        guard minor >= minorMin else {
+            return "was built for version \(major).\(minor) of the interface, and the server needs "
+                + "\(major).\(minorMin) or later: rebuild it with the current martlet_scheduler.h, "
+                + "or in Rust with abi_minor \(minorMin)"
         }
         let size: UInt32 = number(0)
         return size < sizeMin ? "exports a constant of \(size) bytes, which is too short" : nil
