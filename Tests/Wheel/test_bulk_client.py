@@ -358,8 +358,7 @@ def test_a_missing_service_is_one_sentence(client, monkeypatch, run_id):
         client.create([config_map()], run_id=run_id)
 
 
-@pytest.mark.parametrize("is_lost", [True, False], ids=["connection", "leader of an earlier server"])
-def test_outcomes_are_true_after_a_lost_result(client, monkeypatch, is_lost):
+def test_outcomes_are_true_after_a_lost_result(client, monkeypatch):
     versioned = config_map("c", key="new")
     versioned["metadata"]["resourceVersion"] = client.create(map(config_map, "abcd"))[2].resource_version
     calls = []
@@ -368,9 +367,7 @@ def test_outcomes_are_true_after_a_lost_result(client, monkeypatch, is_lost):
         calls.append(result := send())
         if len(calls) > 1:
             return result
-        if is_lost:
-            raise LostConnection
-        return bulk_pb2.BatchResult(outcomes=[{"code": 500, "message": "etcdserver: request timed out"}])
+        raise LostConnection
 
     def effect(operation, **options):
         calls.clear()
@@ -402,7 +399,8 @@ def test_a_denial_after_a_loss_is_unknown(client, monkeypatch, operation, code):
     def handle(batch, send):
         if losses:
             raise losses.pop()
-        denial = {"code": code, "effect": "EFFECT_NOT_DONE", "message": 'admission webhook "a" denied the request'}
+        denial = {"code": code, "effect": "EFFECT_NOT_DONE", "cause": "CAUSE_WEBHOOK",
+                  "message": 'admission webhook "a" denied the request'}
         return bulk_pb2.BatchResult(outcomes=[denial])
 
     intercept(monkeypatch, handle)

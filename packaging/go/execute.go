@@ -7,9 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"regexp"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -187,15 +185,12 @@ func (c *Client) record(
 		if operation.latest, err = decodeOutcome(outcome); err != nil {
 			return nil, 0, err
 		}
-		operation.cause = causeOf(outcome)
-		// Such a server neither repeats operations nor reports effects.
-		isInterrupted := outcome.Effect == bulkv1.Effect_EFFECT_UNSPECIFIED &&
-			operation.cause == bulkv1.Cause_CAUSE_STORE_INTERRUPTED
-		if !options.DryRun && (isInterrupted || operation.latest.Effect == EffectUnknown) {
+		operation.cause = outcome.Cause
+		if !options.DryRun && operation.latest.Effect == EffectUnknown {
 			operation.mayHaveTakenEffect = true
 		}
 		// A rejection may be due to an earlier operation that is still to be done.
-		isDue := c.isEarly(outcome) || isInterrupted || again != nil && operation.latest.Effect == EffectNotDone
+		isDue := c.isEarly(outcome) || again != nil && operation.latest.Effect == EffectNotDone
 		if isDue && operation.mayBeSent() {
 			again = append(again, operation)
 			delay = max(delay, time.Duration(outcome.RetryAfterSeconds)*time.Second)
@@ -271,25 +266,7 @@ func (c *Client) invoke(ctx context.Context, method string, request *bulkv1.Batc
 // isEarly reports whether an operation may succeed later, and is safe to send again.
 func (c *Client) isEarly(outcome *bulkv1.Outcome) bool {
 	if outcome.Code == http.StatusNotFound {
-		return causeOf(outcome) == bulkv1.Cause_CAUSE_UNKNOWN_KIND && c.definitions.mayBeUnknown()
+		return outcome.Cause == bulkv1.Cause_CAUSE_UNKNOWN_KIND && c.definitions.mayBeUnknown()
 	}
 	return outcome.Code == http.StatusTooManyRequests || outcome.RetryAfterSeconds > 0
-}
-
-var interruption = regexp.MustCompile(`^etcdserver: (no leader|leader changed|request timed out|server stopped|unavailable)`)
-
-// causeOf returns why an operation has failed. At a server before 0.3.0, only the message tells.
-func causeOf(outcome *bulkv1.Outcome) bulkv1.Cause {
-	switch {
-	case outcome.Cause != bulkv1.Cause_CAUSE_UNSPECIFIED:
-		return outcome.Cause
-	case interruption.MatchString(outcome.Message):
-		return bulkv1.Cause_CAUSE_STORE_INTERRUPTED
-	case strings.HasPrefix(outcome.Message, "admission webhook "):
-		return bulkv1.Cause_CAUSE_WEBHOOK
-	case strings.HasPrefix(outcome.Message, "no matches for kind"):
-		return bulkv1.Cause_CAUSE_UNKNOWN_KIND
-	default:
-		return bulkv1.Cause_CAUSE_OTHER
-	}
 }

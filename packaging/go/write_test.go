@@ -342,7 +342,9 @@ func TestADenialProvesNothingAboutALostAttempt(t *testing.T) {
 			if calls.Add(1) == 1 {
 				return nil, syscall.ECONNRESET
 			}
-			return respond(&bulkv1.Outcome{Code: code, Message: status.Message, Status: must(status.Marshal())})
+			return respond(&bulkv1.Outcome{
+				Code: code, Cause: bulkv1.Cause_CAUSE_WEBHOOK, Message: status.Message, Status: must(status.Marshal()),
+			})
 		}
 		for _, want := range []bulk.Effect{bulk.EffectUnknown, bulk.EffectNotDone} {
 			outcomes, err := f.write(operation)
@@ -355,14 +357,13 @@ func TestADenialProvesNothingAboutALostAttempt(t *testing.T) {
 func TestTheClientRepeatsWhatTheServerHasNot(t *testing.T) {
 	f := setUp()
 	jsonPatch := bulk.Patch{Target: target("a"), Type: types.JSONPatchType, Data: []byte("[]")}
-	ofEarlierServer := &bulkv1.Outcome{Code: 500, Message: "etcdserver: request timed out"}
 	for _, test := range []struct {
 		operation bulk.Operation
 		first     *bulkv1.Outcome
 		effect    bulk.Effect
 	}{
-		{create("a"), ofEarlierServer, bulk.EffectDone},
-		{jsonPatch, ofEarlierServer, bulk.EffectUnknown},
+		{jsonPatch, &bulkv1.Outcome{Code: 504, Effect: bulkv1.Effect_EFFECT_UNKNOWN, RetryAfterSeconds: 1},
+			bulk.EffectUnknown},
 		{create(""), &bulkv1.Outcome{Code: 500, Message: "failed calling webhook"}, bulk.EffectNotDone},
 		{create(""), &bulkv1.Outcome{Code: 504, Effect: bulkv1.Effect_EFFECT_UNKNOWN, RetryAfterSeconds: 1},
 			bulk.EffectDone},

@@ -151,8 +151,7 @@ package struct Undelete {
             // After a temporary failure the owner waits too, or its controller would replace this object.
             if code >= 500 || code == 429 { fail(batch.family, "it comes back together with \(keys[index].text)") }
         case .rejected(nil, let code, let message):
-            // The last is etcd's --max-txn-ops, at a server before 0.4.0.
-            let isTooLarge = code == 413 || code == 504 || message.contains("too many operations")
+            let isTooLarge = code == 413 || code == 504
             guard isTooLarge, count > 1 else { return fail(batch.family, message) }
             for key in batch.family { batchLimits[key] = count / 2 }
         default: throw BackupError("the server's response does not match the request")
@@ -174,7 +173,7 @@ package struct Undelete {
 
     private mutating func waitForQuotas(among keys: [EntryKey]) async throws {
         let late = try await wait(for: keys.filter { $0.collection == EntryKey.quotas }) { [plan] key, live in
-            // An earlier server does not tell.
+            // Nil if the server cannot read the quota.
             live.counted?.isSuperset(of: plan.objects[key]?.saved?.counted ?? []) ?? true
         }
         for key in late {

@@ -1,7 +1,6 @@
 """Sends batches, and repeats the operations that can still succeed and are safe to repeat."""
 
 import math
-import re
 import threading
 import time
 import uuid
@@ -17,12 +16,6 @@ from martlet.bulk.operations import Outcome, decode
 
 #: How long the kinds of a new CustomResourceDefinition may still be unknown.
 _DEFINITION_SECONDS = 10
-#: How servers before 0.3.0, which report no cause, begin their messages.
-_EARLIER_CAUSES = {
-    pb.CAUSE_STORE_INTERRUPTED: "etcdserver: (no leader|leader changed|request timed out|server stopped|unavailable)",
-    pb.CAUSE_WEBHOOK: "admission webhook ",
-    pb.CAUSE_UNKNOWN_KIND: "no matches for kind",
-}
 
 
 @dataclass
@@ -167,13 +160,11 @@ class Sender:
             one.latest = decode(outcome)
             if one.latest.ok:
                 continue
-            one.cause = _cause(outcome)
-            # Such a server neither repeats operations nor reports effects.
-            is_interrupted = outcome.effect == pb.EFFECT_UNSPECIFIED and one.cause == pb.CAUSE_STORE_INTERRUPTED
-            if not self._settings.dry_run and (is_interrupted or one.latest.unknown):
+            one.cause = outcome.cause
+            if not self._settings.dry_run and one.latest.unknown:
                 one.may_have_taken_effect = True
             # A rejection may be due to an earlier operation that is still to be done.
-            is_due = self._is_early(outcome, sent_at) or is_interrupted or again and one.latest.rejected
+            is_due = self._is_early(outcome, sent_at) or again and one.latest.rejected
             if is_due and one.may_be_sent:
                 again.append(one)
                 delay = max(delay, outcome.retry_after_seconds)
@@ -181,7 +172,7 @@ class Sender:
 
     def _is_early(self, outcome: pb.Outcome, sent_at: float) -> bool:
         """Whether an operation may succeed later, and is safe to send again."""
-        if _cause(outcome) == pb.CAUSE_UNKNOWN_KIND:
+        if outcome.cause == pb.CAUSE_UNKNOWN_KIND:
             return sent_at < self._definitions.written_at + _DEFINITION_SECONDS
         return bool(outcome.retry_after_seconds > 0 or outcome.code == 429)
 
@@ -203,11 +194,6 @@ class Sender:
 
 def _has_doubtful_create(operations: list[_Attempted]) -> bool:
     return any(one.may_have_taken_effect and one.message.HasField("create") for one in operations)
-
-
-def _cause(outcome: pb.Outcome) -> int:
-    earlier = (cause for cause, start in _EARLIER_CAUSES.items() if re.match(start, outcome.message))
-    return int(outcome.cause or next(earlier, pb.CAUSE_OTHER))
 
 
 def _failed_dependency(index: int) -> Outcome:

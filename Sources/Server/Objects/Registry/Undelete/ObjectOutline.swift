@@ -9,7 +9,6 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
     package var isBeingDeleted: Bool = false
     package var exclusion: Exclusion?
     package var detail: Detail?
-    // Earlier versions omit the following fields.
     /// The namespaces that a cluster-scoped object serves or was installed with.
     package var namespaces: Set<String>?
     /// The role of a ClusterRoleBinding.
