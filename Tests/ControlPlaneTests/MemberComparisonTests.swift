@@ -80,6 +80,16 @@ struct MemberComparisonTests {
                 == ["--x differs (on on n2, n3; not set on n1): use the same on all members"])
     }
 
+    @Test func aRunningMemberBeforeThePreviousReleaseIsNamed() {
+        var members = (1...5).map { member($0, "a") }
+        for (index, version) in ["0.4.0", "0.5.0", "0.10.0", "0.2.0"].enumerated() {
+            members[index].facts?.version = version
+        }
+        members[3].isRunning = false
+        let sentence = "n1 runs 0.4.0, but this version works only with members of 0.5.0 or later"
+        #expect(MemberComparison(members).versionProblems == ["\(sentence): stop n1 and upgrade it"])
+    }
+
     @Test func aFieldIsLackingUntilAllHavePublishedIt() {
         var members = [member(1, "a"), member(2, "a"), KnownMember(id: "3", name: "n3")]
         members[0].facts?.policyFields.insert("spec.later")

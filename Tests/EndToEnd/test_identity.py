@@ -229,7 +229,7 @@ def test_members_know_each_other(tmp_path):
         plane.flags += ("--advertise-address", f"192.0.2.{number}")
     first.launch()
     second.start()
-    # Like a member of an older version, one that has never run has published nothing.
+    # A member that has never run has published nothing.
     eventually(lambda: "upgrade n3 first" in patch_policy(second, rebalance={"mode": "Plan"})[1])
     eventually(lambda: patch_policy(second, strategy="bin-packing")[0] == 200)
     assert third.start().stop() == 0
@@ -290,17 +290,9 @@ def test_servers_on_etcd_know_each_other(tmp_path, etcd):
     first, second = start("b", "192.0.2.1"), start("a", "192.0.2.2")
     eventually(lambda: "a is not ready, because" in status(first) and is_ready(first) and not is_ready(second))
     eventually(lambda: endpoints(first) == {"192.0.2.1"})
-    address = base64.b64decode(eventually(lambda: cluster.get("/registry/masterleases/192.0.2.1"))[0]["value"])
     record = json.loads(base64.b64decode(cluster.get("--prefix", "/registry/martlet/members/a")[0]["value"]))
     assert first.stop() == 0
     eventually(lambda: is_ready(second) and endpoints(second) == {"192.0.2.2"})
-
-    # After a rollback, a server has an address and no record.
-    cluster.put("/registry/masterleases/192.0.2.1", address)
-    assert endpoints(second), "a linearizable read"
-    code, body = patch_policy(second, rebalance={"mode": "Plan"})
-    assert code == 422 and "upgrade 192.0.2.1 first" in body
-    assert [cause["field"] for cause in json.loads(body)["details"]["causes"]] == ["spec.rebalance"]
 
     # A version that lacks one nested field.
     record["policyFields"].remove("spec.rebalance.maxEvictionsPerNode")
@@ -312,6 +304,18 @@ def test_servers_on_etcd_know_each_other(tmp_path, etcd):
 
     eventually(lambda: patched(mode="Plan")[0] == 200)
     eventually(lambda: "upgrade c first" in patched(maxEvictionsPerNode=3)[1])
+    code, body = patched(maxEvictionsPerNode=3)
+    assert code == 422
+    assert [cause["field"] for cause in json.loads(body)["details"]["causes"]] == ["spec.rebalance.maxEvictionsPerNode"]
+
+    # The previous release is accepted, and an older one gets one sentence.
+    sentence = "c runs 0.4.0, but this version works only with members of 0.5.0 or later: stop c and upgrade it"
+    for version, is_named in (("0.5.0", False), ("0.4.0", True)):
+        record["version"] = version
+        assert patched(mode="Plan")[0] == 200
+        assert version in status(second) and ("c runs" in status(second)) == is_named
+    assert sentence in status(second) and is_ready(second)
+    assert (second.folder / "stderr.txt").read_text().count(sentence) == 1
     cluster.ctl("del", "/registry/martlet/members/c")
     assert endpoints(second) and patch_policy(second, rebalance={"mode": "Off"})[0] == 200, "a stored field can change"
 

@@ -132,9 +132,8 @@ package struct ForwardedResponse: Sendable, Equatable {
 
     private enum Refusal: UInt64 {
         case none, notLeader, outcomeUnknown, compacted, future, conflict
-        /// Of earlier versions.
-        case leaseNotFound
-        case tooLarge
+        // Numbers are never reused.
+        case tooLarge = 7
         case overloaded, noSpace, refused
         case unsupported
     }
@@ -206,7 +205,7 @@ package struct ForwardedResponse: Sendable, Equatable {
             case .overloaded: .failure(.overloaded)
             case .noSpace: .failure(.noSpace)
             case .unsupported: .failure(.unsupported)
-            case .refused, .leaseNotFound: .failure(.closed)
+            case .refused: .failure(.closed)
             }
     }
 }

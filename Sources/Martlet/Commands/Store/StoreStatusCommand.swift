@@ -25,6 +25,7 @@ extension StoreCommand {
             for server in servers where !server["problem"].isEmpty {
                 print("\(server["name"]) is not ready, because \(server["problem"])")
             }
+            for problem in answer.list("versionProblems") { print(problem["message"]) }
             for difference in answer.list("differences") { print(difference["message"]) }
             guard !members.isEmpty else { return }
             guard let leader = members.first(where: { $0["leader"] == "true" }) else {

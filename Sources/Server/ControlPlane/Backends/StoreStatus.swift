@@ -30,6 +30,7 @@ enum StoreStatus {
         fields.add("members", json: JSONFields.list(members))
         fields.add("servers", json: JSONFields.list(servers))
         fields.add("differences", json: JSONFields.list(comparison.differences.map { json($0) }))
+        fields.add("versionProblems", json: JSONFields.list(comparison.versionProblems.map { json(message: $0) }))
         return fields.object
     }
 
@@ -67,6 +68,12 @@ enum StoreStatus {
         fields.add("version", facts.version)
         fields.add("commit", facts.commit)
         fields.add("api", facts.api)
+    }
+
+    private static func json(message: String) -> String {
+        var fields = JSONFields()
+        fields.add("message", message)
+        return fields.object
     }
 
     private static func json(_ difference: MemberComparison.Difference) -> String {

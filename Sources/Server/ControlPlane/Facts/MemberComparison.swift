@@ -5,7 +5,7 @@ import Registry
 struct KnownMember: Equatable, Sendable {
     var id: String
     var name: String
-    /// Nil if it runs a version that publishes nothing, or has not started yet.
+    /// Nil if it has not started yet, or its record cannot be read.
     var facts: MemberFacts?
     /// Whether it renews its facts.
     var isRunning: Bool = false
@@ -21,6 +21,9 @@ struct MemberComparison: Sendable {
     }
 
     private typealias Running = (id: String, name: String, facts: MemberFacts)
+
+    /// The oldest version that may run in one cluster with this one: the previous release.
+    private static let versionMin: String = "0.5.0"
 
     /// Sorted by name.
     let members: [KnownMember]
@@ -55,6 +58,15 @@ struct MemberComparison: Sendable {
 
     /// The number of different builds. All unknown ones count as one.
     var buildCount: Int { Set(members.map { $0.facts?.build }).count }
+
+    /// One sentence for each running member whose version is too old, with the remedy.
+    var versionProblems: [String] {
+        func numbers(_ version: String) -> [Int] { version.split(separator: ".").map { Int($0) ?? 0 } }
+        return running.filter { numbers($0.facts.version).lexicographicallyPrecedes(numbers(Self.versionMin)) }.map {
+            "\($0.name) runs \($0.facts.version), but this version works only with members of \(Self.versionMin) "
+                + "or later: stop \($0.name) and upgrade it"
+        }
+    }
 
     /// A member that is down counts with the fields that it published last.
     func names(lacking field: String) -> [String] {

@@ -21,6 +21,8 @@ final class MemberDirectory: OtherMembers {
         var comparison: MemberComparison = MemberComparison([])
         /// Whether the keys agreed at the last comparison; nil before the first one.
         var agrees: Bool?
+        /// Those of the last comparison, which are logged.
+        var versionProblems: [String] = []
         var isFailing: Bool = false
     }
 
@@ -190,12 +192,15 @@ final class MemberDirectory: OtherMembers {
             }
             state.observed.observe(found, uptime: time.uptime, nowSeconds: time.now.seconds)
         }
-        let members = try records?.members(published(state)) ?? published(state)
+        let members = records?.members(published(state)) ?? published(state)
         let known = state.comparison.members
         if members.count != known.count || !members.allSatisfy(known.contains) {
             state.comparison = MemberComparison(members)
         }
         guard let id = state.id else { return }
+        let problems: [String] = state.comparison.versionProblems
+        for problem in problems where !state.versionProblems.contains(problem) { logger.error("\(problem)") }
+        state.versionProblems = problems
         let conflict = state.comparison.keyConflicts[id]
         guard state.agrees != (conflict == nil) else { return }
         if let conflict {

@@ -16,7 +16,7 @@ struct MemberFacts: Codable, Equatable, Sendable {
     var settings: [String: String] = [:]
     /// The fields of the SchedulingPolicy that it knows.
     var policyFields: Set<String> = []
-    /// Nil before 0.3.0.
+    /// A member of 0.5.0 gives a created object a random part of its uid only if all members publish this.
     var findsPartlyRandomUIDs: Bool? = true
     /// The SHA-256 of its scheduling strategies, by name.
     var strategies: [String: String]?

@@ -10,12 +10,8 @@ struct LearnerPromotion: Sendable {
     let time: SystemTime
 
     private static let interval = Duration.milliseconds(250)
-    /// Earlier versions do not ask. The leader promotes a learner that has responded for so many seconds.
-    private static let unaskedSeconds = 30
 
-    var services: [Service] {
-        [Service(on: .everyMember) { await promoteThisMember() }, Service(on: .leader) { await promoteOthers() }]
-    }
+    var services: [Service] { [Service(on: .everyMember) { await promoteThisMember() }] }
 
     private func promoteThisMember() async {
         while true {
@@ -24,17 +20,6 @@ struct LearnerPromotion: Sendable {
                 await promote(me.number)
             }
             do { try await time.sleep(for: Self.interval) } catch { return }
-        }
-    }
-
-    private func promoteOthers() async {
-        var secondsHeard: [UInt64: Int] = [:]
-        while true {
-            do { try await time.sleep(for: .seconds(1)) } catch { return }
-            let heard = (store.memberStatus?.members ?? []).filter { !$0.isVoter && $0.progress?.isHeard == true }
-            secondsHeard = Dictionary(
-                uniqueKeysWithValues: heard.map { ($0.number, secondsHeard[$0.number, default: 0] + 1) })
-            for (learner, seconds) in secondsHeard where seconds >= Self.unaskedSeconds { await promote(learner) }
         }
     }
 

@@ -20,8 +20,7 @@ public struct APIServerAddresses: Sendable {
         follower.objects.keys.prefix + Self.folder + Array(address.utf8)
     }
 
-    /// The entry that every version of Martlet writes, by which ``ServerRecords`` recognizes older ones.
-    static func value(_ address: String) -> [UInt8] {
+    private static func value(_ address: String) -> [UInt8] {
         let endpoints = CoreV1.Endpoints {
             $0.subsets = [.init { $0.addresses = [.init { $0.ip = address }] }]
         }

@@ -1,6 +1,4 @@
 public import Etcd
-import Store
-import StoreCore
 
 /// What each Martlet server on an etcd publishes about itself. kube-apiserver ignores these keys.
 public struct ServerRecords: Sendable {
@@ -29,17 +27,5 @@ public struct ServerRecords: Sendable {
         var transaction = EtcdTransaction()
         transaction.operations = [.put(key: key, value: record, lease: lease)]
         _ = try await follower.client.execute(transaction)
-    }
-
-    /// Returns the addresses of the running Martlet servers, including those that write no record.
-    ///
-    /// - Source: kube-apiserver's own entries have a generation; see UpdateLease in
-    ///   pkg/controlplane/reconcilers/lease.go.
-    public func martletAddresses() throws(StoreError) -> [String] {
-        let folder = Array("/etcd/masterleases/".utf8)
-        return try follower.copy.range(RangeQuery(.prefix(folder))).entries.compactMap { entry in
-            let address = String(decoding: entry.key.dropFirst(folder.count), as: UTF8.self)
-            return entry.value == APIServerAddresses.value(address) ? address : nil
-        }
     }
 }

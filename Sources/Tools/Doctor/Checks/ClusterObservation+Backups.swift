@@ -32,8 +32,7 @@ extension ClusterObservation {
                 Finding(.unknown, "the objects are in etcd", remedy: "Monitor the job that runs etcdctl snapshot save.")
             ]
         }
-        var findings =
-            measured.flatMap { scheduleFindings(at: $0.name, $0.metrics) } + unreported(Self.interval, "snapshots")
+        var findings = measured.flatMap { scheduleFindings(at: $0.name, $0.metrics) }
         let reporting = measured.map(\.metrics).filter { $0[Self.interval] != nil }
         guard let newest = reporting.map({ max($0[Self.lastScheduled] ?? 0, $0[Self.lastDownload] ?? 0) }).max() else {
             return findings

@@ -20,7 +20,7 @@ extension ClusterObservation {
         let next = all.min { $0.notAfter < $1.notAfter }.map {
             "the first to expire is \($0.title), in \(Phrase.duration(seconds: $0.notAfter - now))"
         }
-        return (findings + unreported(Self.expiration, "its certificates")).orOK(measured.isEmpty ? nil : next)
+        return findings.orOK(measured.isEmpty ? nil : next)
     }
 
     private static func certificates(in metrics: MetricsPage) -> [CertificateDates] {

@@ -3,8 +3,6 @@ extension ClusterObservation {
     var leftoverFindings: [Finding] {
         switch leftovers {
         case nil, .counted(0, _)?: return []
-        case .unsupported?:
-            return [Finding(.note, "objects without a namespace are not checked: the server is older than 0.4.0")]
         case .failed?: return [Finding(.unknown, "objects without a namespace are not checked: the request has failed")]
         case .counted(let count, let names)?:
             let list: String = names.joined(separator: ", ") + (names.count < count ? ", ..." : "")

@@ -33,7 +33,6 @@ extension ClusterObservation {
         var findings = measured.flatMap {
             quotaFindings(at: $0.name, $0.metrics) + diskFindings(at: $0.name, $0.metrics)
         }
-        findings += unreported(Self.free, "its disk space")
         if members.contains(where: \.isOnEtcd) {
             findings.append(Finding(.unknown, "etcd's own size and quota", remedy: "Run etcdctl endpoint status."))
         }

@@ -1,12 +1,8 @@
 extension ClusterObservation {
     var versionFindings: [Finding] {
-        let older = "an older build that reports no version"
-        let known = members.filter { $0.build != nil || $0.metrics?["martlet_store_full"] != nil || isOlder($0) }
-        let builds = Dictionary(grouping: known) { $0.build ?? older }
-        guard let only = builds.keys.first else { return [] }
-        guard builds.count > 1 else {
-            return [only == older ? Finding(.unknown, older, remedy: "Upgrade Martlet.") : Finding(.ok, only)]
-        }
+        guard tooOld.isEmpty else { return tooOld }
+        let builds = Dictionary(grouping: members.filter { $0.build != nil }) { $0.build ?? "" }
+        guard builds.count > 1 else { return builds.keys.map { Finding(.ok, $0) } }
         let groups = builds.map { "\($0.key) on \($0.value.map(\.name).joined(separator: ", "))" }.sorted()
         return [
             Finding(
@@ -15,9 +11,13 @@ extension ClusterObservation {
         ]
     }
 
-    /// Whether a running member has not published its build, although others have.
-    private func isOlder(_ member: MemberObservation) -> Bool {
-        member.build == nil && member.listed.isHeard == true && members.contains { $0.listed.build != nil }
+    /// The servers name the members that are too old for them. They cannot recognize one that reports no version.
+    private var tooOld: [Finding] {
+        let unnamed = measured.filter { $1["martlet_store_full"] != nil && $1["martlet_build_info"] == nil }
+        return members.flatMap { $0.status?.versionProblems ?? [] }.map { problem($0, at: nil) }
+            + unnamed.map {
+                Finding(.problem, at: $0.name, "too old to report its version", remedy: "Stop it and upgrade it.")
+            }
     }
 
     var settingFindings: [Finding] {
@@ -49,12 +49,5 @@ extension ClusterObservation {
         return Finding(
             .problem, at: member, parts.joined(separator: ": "),
             remedy: "\(remedy.prefix(1).uppercased())\(remedy.dropFirst()).")
-    }
-
-    /// Findings for the members that lack a metric which all current servers have.
-    func unreported(_ metric: String, _ subject: String) -> [Finding] {
-        measured.filter { $0.metrics[metric] == nil }.map {
-            Finding(.unknown, at: $0.name, "this build does not report \(subject)")
-        }
     }
 }

@@ -3,8 +3,7 @@ extension ClusterObservation {
 
     var webhookFindings: [Finding] {
         let findings = measured.flatMap { name, metrics in
-            guard metrics["martlet_store_cut_off"] != nil else { return pastFailures(at: name, metrics) }
-            return metrics.all(Self.webhookFailures).compactMap { failure($0, at: name) }
+            metrics.all(Self.webhookFailures).compactMap { failure($0, at: name) }
         }
         return findings.orOK(measured.isEmpty || !findings.isEmpty ? nil : "none is failing")
     }
@@ -24,18 +23,5 @@ extension ClusterObservation {
         return Finding(
             .problem, at: member, "the last call of the \(type) webhook \(name) has failed",
             remedy: "\(repair), or remove it from \(configurations?[name] ?? "its configuration").")
-    }
-
-    /// An older server only counts the failures since its start.
-    private func pastFailures(at member: String, _ metrics: MetricsPage) -> [Finding] {
-        let rejections = metrics.all("apiserver_admission_webhook_rejection_count")
-        let failures =
-            rejections.filter { $0["error_type"] == "calling_webhook_error" }
-            + metrics.all("apiserver_admission_webhook_fail_open_count")
-        return failures.map {
-            Finding(
-                .unknown, at: member, "the webhook \($0["name"]) has failed since the server's start",
-                remedy: "Try a write with kubectl apply --dry-run=server.")
-        }
     }
 }

@@ -12,14 +12,12 @@ struct ClusterObservation: Sendable {
     var nodes: NodeSurvey = NodeSurvey()
     /// Empty if they may not be listed. They only explain a finding.
     var schedulingPolicies: [Value] = []
-    /// Nil if the server cannot be reached or denies access, which other findings say.
+    /// Nil if the server cannot be reached, denies access or is not Martlet, which other findings say.
     var leftovers: Leftovers?
 
     /// The objects whose namespace does not exist.
     enum Leftovers: Sendable {
         case counted(Int64, firstNames: [String])
-        /// The server has an earlier version.
-        case unsupported
         case failed
     }
 

@@ -35,10 +35,10 @@ struct MemberClient: Sendable {
     }
 
     /// Returns the objects as this member has them; nil if they cannot be listed.
-    func list(_ path: String, query: String = "", onlyMetadata: Bool = false) async -> [Value]? {
+    func list(_ path: String, onlyMetadata: Bool = false) async -> [Value]? {
         let format: String? = onlyMetadata ? "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1" : nil
         do throws(Failure) {
-            return try await json("\(path)?resourceVersion=0\(query)", as: format).items("items")
+            return try await json("\(path)?resourceVersion=0", as: format).items("items")
         } catch {
             return nil
         }
@@ -48,10 +48,10 @@ struct MemberClient: Sendable {
         let found: Value
         do throws(Failure) { found = try await json("\(Self.statusPath)?view=leftovers") } catch {
             if case .forbidden = error { return nil }
-            if case .notFound = error { return .unsupported }
+            if case .notFound = error { return nil }
             return .failed
         }
-        guard case .int(let count) = found.field("leftoverCount") else { return .unsupported }
+        guard case .int(let count) = found.field("leftoverCount") else { return .failed }
         var names: [String] = []
         for case .string(let name) in found.items("leftovers") { names.append(name) }
         return .counted(count, firstNames: names)

@@ -1,6 +1,6 @@
 import Wire
 
-/// One server's view of the cluster, from /martlet/store/status. Older servers omit some fields.
+/// One server's view of the cluster, from /martlet/store/status.
 struct StoreStatus: Sendable {
     struct Member: Sendable {
         var id: String = ""
@@ -23,6 +23,8 @@ struct StoreStatus: Sendable {
     let members: [Member]
     /// One sentence for each shared setting that differs.
     let differences: [String]
+    /// One sentence for each member that is too old for this server.
+    let versionProblems: [String]
     /// Peers that have this cluster's CA and belong to another cluster.
     let foreignPeers: [String]
 
@@ -33,6 +35,7 @@ struct StoreStatus: Sendable {
         let peers = json.items("members").prefix(Self.membersMax)
         me = json.text("me") ?? servers.first { $0.flag("self") == true }?.text("id")
         differences = json.items("differences").compactMap { $0.text("message") }
+        versionProblems = json.items("versionProblems").prefix(Self.membersMax).compactMap { $0.text("message") }
         foreignPeers = json.items("foreignPeers").prefix(Self.membersMax).compactMap {
             $0.asString
         }
