@@ -196,7 +196,6 @@ def test_a_directory_is_verified_when_it_is_not_in_use(plane, backed_up, tmp_pat
     report = verified(data)
     assert report["whole"] and report["keys"] > 50
     assert report["committedIndex"] == report["lastIndex"]
-    assert report["leases"] == 0
     log = data / "log/0000000001.log"
     damaged = bytearray(log.read_bytes())
     damaged[5000] ^= 1
@@ -341,7 +340,6 @@ def test_what_can_be_read_of_a_damaged_log_goes_on(tmp_path):
     assert re.search(r"0000000001.log, offset \d+: a record does not agree", said), said
     report = json.loads(succeed(*command.split()[1:], "--json"))
     assert report["losesNothing"] and not report["done"] and not report["whole"]
-    assert (report["leases"], report["leasesLost"]) == (0, 0)
     assert [place["repaired"] for place in report["places"]] == [True]
     assert log.read_bytes() == flipped
 

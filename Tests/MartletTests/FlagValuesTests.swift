@@ -27,7 +27,7 @@ struct FlagValuesTests {
         for command in commands {
             let listed = FlagValues.all(of: try command.parse([])).keys.map { "--\($0)" }
             let declared = HelpTests.flags(in: command.helpMessage(columns: Help.columns))
-            let unlisted: Set<String> = ["--help", "--version", "--one-pass-creates"]
+            let unlisted: Set<String> = ["--help", "--version"]
             #expect(Set(listed).symmetricDifference(declared).subtracting(unlisted) == [], "\(command)")
         }
     }

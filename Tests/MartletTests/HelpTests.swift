@@ -48,7 +48,7 @@ struct HelpTests {
         let all = Self.flags(in: page(command, "--help-all"))
         #expect(Set(all).count == all.count && all.count > common.count + 100 && Set(common).isSubset(of: all))
         #expect(Set(common).isSuperset(of: ["--simulated-nodes", "--config", "--v", shown]))
-        #expect(!common.contains(omitted) && all.contains(omitted) && !all.contains("--one-pass-creates"))
+        #expect(!common.contains(omitted) && all.contains(omitted))
     }
 
     @Test("groups the flags of --help-all by topic")

@@ -47,9 +47,9 @@ struct SettingsTests {
     func fastPaths() throws {
         let usual = try settings().get()
         #expect(usual.recipeUse == .repeated)
-        let general = try settings("--one-pass-creates=false", "--write-recipes=never").get()
+        let general = try settings("--write-recipes=never").get()
         #expect(general.recipeUse == .never)
-        #expect(throws: SettingError.self) { try settings("--one-pass-creates=sometimes").get() }
+        #expect(throws: SettingError.self) { try settings("--write-recipes=sometimes").get() }
     }
 
     @Test("takes flags of Kubernetes that ask for what it does anyway")

@@ -161,9 +161,6 @@ extension ServerFlags {
         @Option(
             help: "When a write reuses the checks of a similar one: repeated, never, or always (slower, for tests).")
         var writeRecipes: String = RecipeUse.repeated.rawValue
-        /// Has no effect, but released versions took it.
-        @Option(help: .private)
-        var onePassCreates: Bool = true
         @Option(
             help: ArgumentHelp(
                 "API versions and resources to enable or disable, such as batch/v1/cronjobs=false. Alpha and beta"

@@ -164,10 +164,7 @@ extension SalvageReport {
         fields.add("mayHideMore", mayHideMore)
         fields.add("places", json: JSONFields.list(places.map(\.fields.object)))
         fields.add("keys", json: JSONFields.list(keys.map(\.fields.object)))
-        let numbers = [
-            ("keysLost", keysLost), ("keysKeptDeleted", keysKeptDeleted),
-            ("leasesLost", LogReport.leases), ("keysLeft", keysLeft), ("leases", LogReport.leases),
-        ]
+        let numbers = [("keysLost", keysLost), ("keysKeptDeleted", keysKeptDeleted), ("keysLeft", keysLeft)]
         for (name, number) in numbers { fields.add(name, number) }
         fields.add("revision", made?.revision.number ?? revision.number)
         if let made {

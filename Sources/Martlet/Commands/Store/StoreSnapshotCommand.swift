@@ -142,9 +142,6 @@ extension SnapshotSummary {
 }
 
 extension LogReport {
-    /// Always 0. Programs written for earlier versions, in which keys could have leases, still read this field.
-    static let leases = 0
-
     /// Names and values for users.
     var rows: [[String]] {
         var rows = [["cluster", "\(cluster)"]]
@@ -188,7 +185,7 @@ extension LogReport {
                 }))
         let numbers = [
             ("segments", segments), ("bytes", bytes), ("records", records), ("keys", keys),
-            ("liveBytes", liveBytes), ("leases", Self.leases),
+            ("liveBytes", liveBytes),
         ]
         for (name, number) in numbers { fields.add(name, number) }
         fields.add("revision", revision.number)

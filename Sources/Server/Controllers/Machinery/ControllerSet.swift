@@ -36,7 +36,7 @@ public final class ControllerSet: Sendable {
         kinds = ServedKinds(client: watcher, time: time, logger: logger)
         timers = Timers(settings.succession, time: time, logger: logger, failures: failures)
         quotaBackoffs = QuotaBackoffs(informers.scoped(), time: time)
-        settings.workQueues.show("quota-lines") { [weak quotaBackoffs] in quotaBackoffs?.statistics }
+        settings.workQueues.show("quota-backoffs") { [weak quotaBackoffs] in quotaBackoffs?.statistics }
     }
 
     /// Runs the controllers with these names until the task is cancelled.

@@ -54,7 +54,7 @@ struct Validate: AsyncParsableCommand {
     @Flag(help: "The paths are changed files: check what depends on them in the current directory.")
     var changed = false
     @OptionGroup var repository: RepositoryFlags
-    @Option(name: [.customShort("o"), .customLong("output"), .customLong("format")], help: "Output format.")
+    @Option(name: [.customShort("o"), .customLong("output")], help: "Output format.")
     var format: Report.Format?
     @Flag(help: "The same as --output json.")
     var json = false

@@ -133,11 +133,8 @@ extension Registry {
         let followed: MetricFamily = MetricFamily(
             "martlet_recipe_writes_total", .counter, "Writes that have reused the checks of a similar one.",
             [.init([], .integer(Int64(recipes.followedCount)))])
-        let passed: MetricFamily = MetricFamily(
-            "martlet_one_pass_creates_total", .counter, "Deprecated, and always 0.",
-            [.init([], .integer(0))])
         return admission.metrics.families + resources.current.remote.families + storageFamilies + [
-            followed, passed, unreadableFamily, keyUseFamily,
+            followed, unreadableFamily, keyUseFamily,
         ]
     }
 }
