@@ -4,44 +4,23 @@ import Testing
 
 @Suite("The window for the calls to a webhook")
 struct CallWindowTests {
-    private static let timeout: Duration = .seconds(10)
+    private static let timeout: Duration = WebhookSimulation.timeout
 
-    /// Makes calls to a server, which returns when it responds to a call that arrives at a time.
-    ///
-    /// - Returns: The most concurrent calls, the number of timeouts, how many of them were final, and the time of the end.
-    private func run(_ count: Int, server: (Duration) -> Duration) -> (
-        peak: Int, timeouts: Int, final: Int, end: Duration
-    ) {
-        var window = CallWindow<Int>()
-        var pace = WebhookPace()
-        var running: [(call: WindowCall, start: Duration, end: Duration, limit: Duration)] = []
-        var (peak, timeouts, final) = (0, 0, 0)
-        var now: Duration = .zero
-        func start(_ call: WindowCall?) {
-            guard let call else { return }
-            let limit: Duration = now + Self.timeout + call.queueTime(at: pace)
-            running.append((call, now, min(server(now), limit), limit))
-            peak = max(peak, running.count)
+    private func run(_ count: Int, server: (Duration) -> Duration) -> WebhookSimulation.Result {
+        var simulation = WebhookSimulation()
+        return simulation.run(bulk: [count], server: server)
+    }
+
+    /// Responds to 400 calls at once, and then to one after the other.
+    private func slowingDown(to milliseconds: Int, after stall: Duration = .zero) -> (Duration) -> Duration {
+        var count: Int = 0
+        var free: Duration = stall
+        return { now in
+            count += 1
+            guard count > 400 else { return now + .milliseconds(10) }
+            free = max(free, now) + .milliseconds(milliseconds)
+            return free
         }
-        for number in 0..<count { start(window.begin(number, timeout: Self.timeout, goesFirst: false)) }
-        #expect(running.count == 1)
-        while let next = running.indices.min(by: { running[$0].end < running[$1].end }) {
-            let (call, began, end, limit) = running.remove(at: next)
-            now = end
-            if end < limit {
-                window.recordResponse(to: call, after: end - began, &pace)
-            } else {
-                timeouts += 1
-                if window.recordFailure(of: call, after: Self.timeout) {
-                    final += 1
-                } else {
-                    start(window.begin(0, timeout: Self.timeout, goesFirst: true))
-                }
-            }
-            for ready in window.endCall() { start(ready.call) }
-        }
-        #expect(window.isIdle)
-        return (peak, timeouts, final, now)
     }
 
     @Test("lets no call time out at a server with one thread", arguments: [1, 20, 400, 2_000, 3_000, 4_900, 9_000])
@@ -84,13 +63,14 @@ struct CallWindowTests {
     }
 
     @Test("does not take the queue of other users for a slow server")
-    func shared() throws {
+    func shared() {
         var pace = WebhookPace()
         var sizes: [Int] = []
         for duration: Duration in [.milliseconds(400), .seconds(4)] {
             var window = CallWindow<Int>()
-            let begun: WindowCall? = window.begin(0, timeout: Self.timeout, goesFirst: false)
-            window.recordResponse(to: try #require(begun), after: duration, &pace, isShared: true)
+            window.enqueue(0, timeout: Self.timeout, goesFirst: false)
+            let call: WindowCall = window.beginCall()
+            window.recordResponse(to: call, after: duration, &pace, isShared: true)
             sizes.append(window.size)
         }
         #expect(sizes == [2, 1])
@@ -111,17 +91,55 @@ struct CallWindowTests {
         #expect(result.timeouts > 1 && result.final == 0)
     }
 
-    @Test("repeats a call that times out behind abandoned ones", arguments: [100, 250, 1_000, 3_000, 4_500])
-    func slowdown(milliseconds: Int) {
+    @Test(
+        "lets no call of any user time out when the server slows down",
+        arguments: [100, 250, 1_000, 3_000, 4_500, 9_900],
+        [[700], [500, 300, 5]])
+    func slowdown(milliseconds: Int, counts: [Int]) {
+        var simulation = WebhookSimulation()
+        let result = simulation.run(bulk: counts, restAt: [.seconds(1)], server: slowingDown(to: milliseconds))
+        #expect(result.timeouts == 0 && result.peak >= 128)
+    }
+
+    @Test("waits for the calls that have timed out during a stall", arguments: [100, 1_000, 4_500])
+    func backlog(milliseconds: Int) {
+        var simulation = WebhookSimulation()
+        let result = simulation.run(
+            bulk: [500, 200], restAt: [.seconds(1)], server: slowingDown(to: milliseconds, after: .seconds(12)))
+        #expect(result.timeouts > 100 && result.final == 0)
+    }
+
+    @Test("lets no failure be final after a server that was down has begun to respond")
+    func recovery() throws {
+        var simulation = WebhookSimulation()
+        let result = simulation.run(bulk: [2_000], server: slowingDown(to: 400, after: .seconds(65)))
+        #expect(try #require(result.lastFinal) < .seconds(66))
+    }
+
+    @Test("gives up as soon on a server that responds late once and then hangs")
+    func lateAndHanging() {
         var count: Int = 0
-        var free: Duration = .zero
         let result = run(700) { now in
             count += 1
-            guard count > 400 else { return now + .milliseconds(10) }
-            free = max(free, now) + .milliseconds(milliseconds)
-            return free
+            return now + (count < 400 ? .milliseconds(10) : count == 400 ? .seconds(9) : .seconds(100_000))
         }
-        #expect(result.timeouts > 0 && result.final == 0)
+        #expect(result.final == 300 && result.end < Self.timeout * 15)
+        #expect(result.openPeak <= ServerCalls<Int>.lingeringCountMax + CallWindow<Int>.sizeMax)
+    }
+
+    @Test("gives up only on the call that hangs among fast ones, after it has run alone")
+    func oneHangs() {
+        var simulation = WebhookSimulation()
+        simulation.hangingOperation = 300
+        let result = simulation.run(bulk: [5_000, 5_000]) { $0 + .milliseconds(10) }
+        #expect(result.timeouts == 2 && result.final == 1 && result.end < Self.timeout * 3)
+    }
+
+    @Test("leaves a REST call alone while no window has a call")
+    func rest() {
+        var simulation = WebhookSimulation()
+        let result = simulation.run(bulk: [], restAt: [.zero, .seconds(1)]) { $0 + .seconds(11) }
+        #expect(result.timeouts == 2 && result.final == 2 && result.end == .seconds(11))
     }
 
     @Test("soon gives up on a fast server that begins to hang")
@@ -129,24 +147,20 @@ struct CallWindowTests {
         var count: Int = 0
         let result = run(700) { now in
             count += 1
-            return now + (count > 400 ? .seconds(60) : .milliseconds(10))
+            return now + (count > 400 ? .seconds(100_000) : .milliseconds(10))
         }
         #expect(result.final == 300 && result.end < Self.timeout * 15)
     }
 
     @Test("lets each of two calls that begin together wait for the other")
-    func overtaken() throws {
-        var window = CallWindow<Int>()
-        var pace = WebhookPace()
-        let begun: [WindowCall?] = (0..<3).map { window.begin($0, timeout: Self.timeout, goesFirst: false) }
-        window.recordResponse(to: try #require(begun[0]), after: .seconds(6), &pace)
-        let times: [Duration] = window.endCall().map { $0.call.queueTime(at: pace) }
-        #expect(times == [Duration.seconds(12), Duration.seconds(12)])
+    func overtaken() {
+        var ends: [Duration] = [.seconds(6), .seconds(18), .seconds(12)]
+        #expect(run(3) { _ in ends.removeFirst() }.timeouts == 0)
     }
 
     @Test("does not wait for one timeout after the other once a lone call has failed")
     func down() {
-        let result = run(300) { $0 + .seconds(60) }
+        let result = run(300) { $0 + .seconds(100_000) }
         #expect(result.timeouts == 300 && result.final == 300 && result.peak > 100)
     }
 }

@@ -1,7 +1,9 @@
 """The concurrency of bulk writes and controllers makes no webhook fail."""
 
+import functools
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -129,6 +131,35 @@ def test_a_call_does_not_time_out_behind_another_one_at_a_slow_webhook_with_one_
     outcomes = admin.in_bulk([create("pods", f"serial/{name}", spec=POD) for name in names])
     assert [code for code, _ in outcomes] == [201] * 6
     assert sorted(name for name in site.gate.arrived if name in names) == names
+
+
+def test_no_user_skips_a_webhook_that_slows_down_behind_a_wide_window(site):
+    admin = configure(site, "sudden", name="sudden.example.com", timeoutSeconds=3)
+    eventually(lambda: admin.get("serviceaccounts", "sudden/default"))
+    names, running, handled = [f"sudden-{number}" for number in range(90)], set(), set()
+    queue, is_slow, is_queued = [], threading.Event(), threading.Event()
+
+    def respond(name):
+        """Handles calls concurrently until 12 overlap, and then in turn, until the REST request has had its turn."""
+        running.add(name)
+        if len(running) >= 12:
+            is_slow.set()
+        if is_slow.is_set() and "rest" not in handled:
+            queue.append(work := thread.submit(time.sleep, 0.4))
+            if sum(not one.done() for one in queue) >= 12:
+                is_queued.set()
+            work.result()
+        else:
+            time.sleep(0.5)
+        running.discard(name)
+        handled.add(name)
+
+    site.gate.actions |= {name: functools.partial(respond, name) for name in [*names, "rest"]}
+    with ThreadPoolExecutor(1) as thread, ThreadPoolExecutor(1) as client:
+        many = client.submit(admin.in_bulk, [create("pods", f"sudden/{name}", spec=POD) for name in names])
+        eventually(lambda: is_queued.is_set() or many.done())
+        assert admin.over_rest(create("pods", "sudden/rest", spec=POD))[0] == 201 and "rest" in handled
+        assert [code for code, _ in many.result()] == [201] * 90 and handled >= set(names)
 
 
 @pytest.mark.parametrize("policy", ["Ignore", "Fail"])

@@ -11,10 +11,10 @@ public struct HTTPImagePolicyBackend: ImagePolicyBackend {
         connection = try ClusterConnection(Kubeconfig(path: kubeconfigPath), userAgent: "kube-apiserver")
     }
 
-    public func post(_ review: [UInt8]) async throws(WebhookFailure) -> WebhookAnswer {
+    public func post(_ review: [UInt8], timeout: Duration) async throws(WebhookFailure) -> WebhookAnswer {
         do throws(HTTPClientError) {
             let response = try await connection.post(
-                json: review, timeout: ImagePolicy.timeout, bytesMax: WebhookAnswer.bytesMax)
+                json: review, timeout: timeout, bytesMax: WebhookAnswer.bytesMax)
             return WebhookAnswer(
                 status: response.status, contentType: response.headers["content-type"] ?? "", body: response.body,
                 retryAfterSeconds: response.retryAfterSeconds)

@@ -5,18 +5,6 @@ struct WindowCall: Sendable {
     fileprivate let number: Int
     /// The calls at its beginning, with itself.
     fileprivate let concurrency: Int
-    /// The same with the calls that begin together with it, and can overtake it.
-    fileprivate let company: Int
-    /// The window's late responses before its beginning.
-    fileprivate let lateCount: Int
-    /// Whether abandoned calls may have been in the server's queue at its beginning.
-    fileprivate let isBehindBacklog: Bool
-
-    /// Returns how long the call may wait for the user's other ones, which does not count toward its timeout.
-    ///
-    /// A call that was not slowed down has overlapped with at most two rounds of the server, and the window is at most twice
-    /// that. So at most three calls are ahead in the queue. Each may take twice as long as the fastest.
-    func queueTime(at pace: WebhookPace) -> Duration { (pace.callTime ?? .zero) * (2 * min(company - 1, 3)) }
 }
 
 /// How fast a webhook is by itself. All users share it, so that none mistakes the queue of the others for a slow webhook.
@@ -28,49 +16,50 @@ struct WebhookPace: Sendable {
 /// Decides how many calls one user makes to a server of webhooks at a time. Has no lock or clock.
 ///
 /// The window starts at one call, and can double with each round trip. It grows as long as concurrency does not slow the
-/// calls down, and otherwise as far as the responses would stay fast if the server handled one call at a time.
+/// calls down, and otherwise as far as the responses would stay fast if the server handled one call at a time. Its size
+/// decides only about speed: ``ServerCalls`` keeps a window that is too large from making a call fail.
 struct CallWindow<Waiter> {
     static var sizeMax: Int { 128 }
 
     private(set) var size: Int = 1
-    private var runningCount: Int = 0
+    private(set) var runningCount: Int = 0
     private var begunCount: Int = 0
     /// The calls up to this number have begun before a failure or in a pause, so their responses do not grow the window.
     private var outdatedThrough: Int = 0
-    /// Whether a lone call has failed, and none has succeeded since.
-    private var isDown: Bool = false
     /// The shortest one of the server's webhooks.
     private var timeout: Duration = .seconds(30)
     /// The number of calls after which a window that has shrunk to one call grows again.
     private var pauseCount: Int = 0
     /// The last call that was not slowed down. If an earlier one is slow, a queue is not the cause.
     private var unqueuedThrough: Int = 0
-    /// The number of responses that took more than half of the timeout.
-    private var lateCount: Int = 0
-    /// How long the server may still work on abandoned calls.
-    private var backlog: Duration = .zero
     private var waiting: Deque<Waiter> = []
 
-    var isIdle: Bool { runningCount == 0 }
+    var isIdle: Bool { runningCount == 0 && waiting.isEmpty }
 
-    /// Returns nil if the call has to wait. ``endCall()`` returns its waiter later.
-    mutating func begin(_ waiter: Waiter, timeout: Duration, goesFirst: Bool) -> WindowCall? {
+    mutating func enqueue(_ waiter: Waiter, timeout: Duration, goesFirst: Bool) {
         self.timeout = min(self.timeout, timeout)
-        if runningCount < size, waiting.isEmpty { return nextCall() }
         if goesFirst { waiting.prepend(waiter) } else { waiting.append(waiter) }
-        return nil
     }
+
+    /// Removes the first waiter, if there is room for its call.
+    mutating func takeWaiter() -> Waiter? { runningCount < size ? waiting.popFirst() : nil }
+
+    mutating func beginCall() -> WindowCall {
+        runningCount += 1
+        begunCount += 1
+        return WindowCall(number: begunCount, concurrency: runningCount)
+    }
+
+    mutating func endCall() { runningCount -= 1 }
 
     /// - Parameter isShared: Whether other users call the server too.
     mutating func recordResponse(
-        to call: WindowCall, after duration: Duration, _ pace: inout WebhookPace, isShared: Bool = false
+        to call: WindowCall, after duration: Duration, _ pace: inout WebhookPace, isShared: Bool
     ) {
-        if exchange(&isDown, with: false) { restart() }
-        if duration > timeout / 2 { lateCount += 1 }
-        reduceBacklog(by: call, after: duration)
         var callTime: Duration = min(pace.callTime ?? duration, duration)
+        let isLone: Bool = call.concurrency == 1 && call.number == begunCount
         // If a queue of the user's own calls cannot explain the duration, the webhook has become slower.
-        if !isShared { callTime = max(callTime, duration / (isLone(call) ? 1 : max(call.concurrency, size, 2))) }
+        if !isShared { callTime = max(callTime, duration / (isLone ? 1 : max(call.concurrency, size, 2))) }
         pace.callTime = callTime
         let isSlowedDown: Bool = duration > callTime * 1.5
         let fast: Duration = min(timeout / 2, max(timeout / 10, callTime * 3))
@@ -88,52 +77,13 @@ struct CallWindow<Waiter> {
         }
     }
 
-    /// Returns false if the other calls may be the cause, so that the call has to be repeated.
-    mutating func recordFailure(of call: WindowCall, after duration: Duration) -> Bool {
-        let hasWaited: Bool = duration > timeout / 2
-        if hasWaited { abandon(call, after: duration) }
-        if !isDown {
-            isDown = isLone(call) && !(hasWaited && call.isBehindBacklog)
-            restart()
-        }
-        // Otherwise each write would wait for the timeouts of all earlier ones.
-        if isDown, hasWaited { size = min(size + 1, Self.sizeMax) }
-        return isDown
+    /// Grows after a timeout of a webhook that is down. Otherwise each write would wait for the timeouts of all earlier ones.
+    mutating func recordFinalFailure(after duration: Duration) {
+        if duration > timeout / 2 { size = min(size + 1, Self.sizeMax) }
     }
 
-    /// Records a call that got no response, and that the server may still have in its queue.
-    ///
-    /// The late responses during the call show how fast that queue moves. They fall into its second half, so the estimate is
-    /// about twice the server's time for a call. A server that hangs sends none, and gets no backlog.
-    mutating func abandon(_ call: WindowCall, after duration: Duration) {
-        reduceBacklog(by: call, after: duration)
-        if lateCount > call.lateCount { backlog += duration / (lateCount - call.lateCount) }
-    }
-
-    /// Ends a call, and returns those that may begin.
-    mutating func endCall() -> [(waiter: Waiter, call: WindowCall)] {
-        runningCount -= 1
-        var ready: [(waiter: Waiter, call: WindowCall)] = []
-        while runningCount < size, let waiter = waiting.popFirst() { ready.append((waiter, nextCall())) }
-        return ready
-    }
-
-    private func isLone(_ call: WindowCall) -> Bool { call.concurrency == 1 && call.number == begunCount }
-
-    private mutating func reduceBacklog(by call: WindowCall, after duration: Duration) {
-        if call.isBehindBacklog { backlog = max(.zero, backlog - duration / call.company) }
-    }
-
-    private mutating func restart() {
+    mutating func restart() {
         size = 1
         outdatedThrough = begunCount
-    }
-
-    private mutating func nextCall() -> WindowCall {
-        runningCount += 1
-        begunCount += 1
-        return WindowCall(
-            number: begunCount, concurrency: runningCount, company: min(size, runningCount + waiting.count),
-            lateCount: lateCount, isBehindBacklog: backlog > .zero)
     }
 }

@@ -41,9 +41,9 @@ extension Registry {
             operation.warnings.add(warning)
         }
         var call: OutgoingCalls.Call?
-        var turn: WebhookTurns.Turn?
+        var turn: WebhookTurn?
         defer {
-            turn?.recordResponse()
+            turn?.recordSuccess()
             extendLifetime(call)
         }
         // Conversions are cached and shared, so the whole operation counts as one call.

@@ -10,12 +10,12 @@ import Wire
 /// Sends ImageReviews. This module has no sockets; the module Webhooks implements the client.
 public protocol ImagePolicyBackend: Sendable {
     /// Posts JSON within a time limit, and returns the response, whatever its status.
-    func post(_ review: [UInt8]) async throws(WebhookFailure) -> WebhookAnswer
+    func post(_ review: [UInt8], timeout: Duration) async throws(WebhookFailure) -> WebhookAnswer
 }
 
 /// The configuration of the plugin ImagePolicyWebhook, and the cached decisions of its backend.
 public final class ImagePolicy: Sendable {
-    public static let timeout: Duration = .seconds(30)
+    static let timeout: Duration = .seconds(30)
 
     /// Has the address of the backend and the credentials for it.
     public let kubeconfigPath: String
@@ -47,7 +47,7 @@ public final class ImagePolicy: Sendable {
 
     /// Returns the cached decision, or asks the backend. The request holds no seat meanwhile.
     func status(
-        of review: [UInt8], from backend: any ImagePolicyBackend, _ request: AdmissionRequest
+        of review: [UInt8], from backend: any ImagePolicyBackend, in turn: WebhookTurn?, _ request: AdmissionRequest
     ) async throws(WebhookFailure) -> ImageReviewStatus {
         let key: [UInt8] = SHA256.digest(review)
         let now: Timestamp = request.registry.environment.now()
@@ -58,10 +58,18 @@ public final class ImagePolicy: Sendable {
         }
         request.operation.slot?.pause()
         defer { request.operation.slot?.resume() }
-        let answer: WebhookAnswer = try await RetryRule(backoff: firstBackoff, timeLimit: Self.timeout)
-            .run(sleep: request.registry.environment.sleep, advice: \.advice) {
-                (_: Duration) async throws(WebhookFailure) -> WebhookAnswer in try await backend.post(review)
+        let timeout: Duration = turn == nil ? Self.timeout : WebhookTurn.clientTimeout
+        let rule: RetryRule = RetryRule(backoff: firstBackoff, timeLimit: Self.timeout)
+        let exchange: WebhookTurn.Exchange = {
+            [sleep = request.registry.environment.sleep] () async throws(WebhookFailure) in
+            try await rule.run(sleep: sleep, advice: \.advice) {
+                (_: Duration) async throws(WebhookFailure) -> WebhookAnswer in
+                try await backend.post(review, timeout: timeout)
             }
+        }
+        let answer: WebhookAnswer? =
+            if let turn { try await turn.send(timeout: Self.timeout, exchange) } else { try await exchange() }
+        guard let answer else { throw WebhookFailure("the image policy backend has not responded in time") }
         let status = try ImageReviewStatus(answer)
         cache.withLock { $0.insert((status, now), for: key, bytes: 2 * answer.body.count + 64) }
         return status

@@ -41,14 +41,15 @@ struct ImagePolicyWebhook: OptionalPlugin, ConfigurablePlugin {
     ) async throws(APIError) -> ImageReviewStatus? {
         let server: String = "the image policy backend"
         let outgoing: OutgoingCalls = request.registry.outgoing
-        var turn: WebhookTurns.Turn?
+        var turn: WebhookTurn?
         while true {
-            try await outgoing.turns.wait(at: server, for: request.operation, holding: request.object, into: &turn)
+            try await outgoing.turns.wait(
+                at: server, timeout: ImagePolicy.timeout, for: request.operation, holding: request.object, into: &turn)
             let call = try await outgoing.begin(to: server, bytes: review.count, by: request.operation.caller)
             defer { extendLifetime(call) }
             do throws(WebhookFailure) {
-                let status: ImageReviewStatus = try await policy.status(of: review, from: backend, request)
-                turn?.recordResponse()
+                let status: ImageReviewStatus = try await policy.status(of: review, from: backend, in: turn, request)
+                turn?.recordSuccess()
                 return status
             } catch {
                 if error.isLocalLimit { throw .tooManyCalls(to: server) }

@@ -15,7 +15,7 @@ extension AdmissionRequest {
 
     /// Calls one webhook.
     ///
-    /// - Parameter deadline: Is postponed by the time before the last call.
+    /// - Parameter deadline: Is postponed by the time that the call has waited for others.
     /// - Returns: Its JSON patch; nil if it does not change the object.
     func call(
         _ match: WebhookTable.Match, isMutating: Bool, until deadline: inout ContinuousClock.Instant
@@ -75,7 +75,7 @@ extension AdmissionRequest {
         let left: Duration = deadline - start
         let timeout: Duration = .seconds(match.webhook.timeoutSeconds)
         let webhook: String = "\(match.webhook.name) \(operation.verb.rawValue) \(operation.resource.name)"
-        var turn: WebhookTurns.Turn?
+        var turn: WebhookTurn?
         while true {
             do throws(APIError) {
                 try await registry.outgoing.turns.wait(
@@ -83,12 +83,11 @@ extension AdmissionRequest {
                     holding: object, into: &turn)
             } catch { throw .notAsked(error) }
             start = .now
-            let queueTime: Duration = turn?.queueTime ?? .zero
-            deadline = start + left + queueTime
+            deadline = start + left
+            defer { if let turn { deadline = turn.timerStart + left } }
             do throws(WebhookError) {
-                let response = try await response(
-                    of: match, isMutating: isMutating, timeout: timeout + queueTime, until: deadline)
-                turn?.recordResponse()
+                let response = try await response(of: match, isMutating: isMutating, in: turn, until: deadline)
+                turn?.recordSuccess()
                 return response
             } catch {
                 guard case .failed = error, let turn else { throw error }
@@ -102,7 +101,7 @@ extension AdmissionRequest {
 
     /// Asks a webhook. Nil if its pods are on simulated nodes.
     private func response(
-        of match: WebhookTable.Match, isMutating: Bool, timeout: Duration, until deadline: ContinuousClock.Instant
+        of match: WebhookTable.Match, isMutating: Bool, in turn: WebhookTurn?, until deadline: ContinuousClock.Instant
     ) async throws(WebhookError) -> AdmissionReviewResponse? {
         let webhook = match.webhook
         if operation.write.isDryRun, webhook.hasSideEffects {
@@ -120,7 +119,7 @@ extension AdmissionRequest {
         guard left > .zero else { throw .notAsked(.requestTimeout) }
         let post = WebhookPost(
             registry: registry, place: webhook.place, authoritiesPEM: webhook.authoritiesPEM,
-            timeout: min(timeout, left),
+            timeout: min(.seconds(webhook.timeoutSeconds), left),
             kubeconfig: isMutating
                 ? registry.admission.settings.mutatingWebhookKubeconfig
                 : registry.admission.settings.validatingWebhookKubeconfig)
@@ -139,9 +138,9 @@ extension AdmissionRequest {
         do throws(APIError) {
             call = try await registry.outgoing.begin(to: server, bytes: review.count, by: operation.caller)
         } catch { throw .notAsked(error) }
-        defer { extendLifetime(call) }
         let answer: WebhookAnswer
-        do throws(WebhookFailure) { answer = try await post.send(review, to: endpoint, url) } catch {
+        do throws(WebhookFailure) { answer = try await post.send(review, to: endpoint, url, in: turn, as: call) } catch
+        {
             throw error.isLocalLimit ? .notAsked(.tooManyCalls(to: server)) : .failed(toCall: error)
         }
         return try AdmissionReviewResponse(answer, uid: uid, version, isMutating: isMutating)

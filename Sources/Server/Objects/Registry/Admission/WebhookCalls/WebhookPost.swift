@@ -34,11 +34,14 @@ struct WebhookPost {
         case .none:
             throw WebhookFailure("webhook configuration must have either service or URL")
         case .url(let text):
-            guard let url = WebhookURL(text) else {
+            guard let url = WebURL(lenient: text), url.scheme == "https", url.user == nil,
+                let server = url.server(defaultPort: 443)
+            else {
                 throw WebhookFailure("Unparsable URL: \(text.quoted)")
             }
             return endpoint(
-                host: url.host, port: url.port, name: url.host, authority: url.authority, url.path, allowsProxy: true)
+                host: server.host, port: server.port, name: server.host, authority: url.host,
+                PercentEncoding.decode(url.path[...]), allowsProxy: true)
         case .service(let namespace, let name, let port, let path):
             let serverName = "\(name).\(namespace).svc"
             let authority = "\(serverName):\(port)"
@@ -79,9 +82,10 @@ struct WebhookPost {
 
     /// Sends the request again if the webhook asks for it and there is time left.
     ///
+    /// - Parameter clientTimeout: For each attempt, in place of what is left of ``timeout``.
     /// - Throws: If there is no response.
     func send(
-        _ body: [UInt8], to endpoint: WebhookEndpoint, _ url: String
+        _ body: [UInt8], to endpoint: WebhookEndpoint, _ url: String, clientTimeout: Duration? = nil
     ) async throws(WebhookFailure) -> WebhookAnswer {
         guard let client = registry.admission.settings.webhookClient else {
             throw failure(url, "this server has no client for webhooks")
@@ -90,8 +94,24 @@ struct WebhookPost {
             sleep: registry.environment.sleep, advice: \.advice
         ) {
             (left: Duration) async throws(WebhookFailure) -> WebhookAnswer in
-            try await answer(to: body, endpoint, url, client, timeout: left)
+            try await answer(to: body, endpoint, url, client, timeout: clientTimeout ?? left)
         }
+    }
+
+    /// The same with the timeout of a turn, if there is one.
+    ///
+    /// - Parameter call: Counts as long as the request is open.
+    func send(
+        _ body: [UInt8], to endpoint: WebhookEndpoint, _ url: String, in turn: WebhookTurn?, as call: OutgoingCalls.Call
+    ) async throws(WebhookFailure) -> WebhookAnswer {
+        defer { extendLifetime(call) }
+        guard let turn else { return try await send(body, to: endpoint, url) }
+        let answer: WebhookAnswer? = try await turn.send(timeout: timeout) { () async throws(WebhookFailure) in
+            defer { extendLifetime(call) }
+            return try await send(body, to: endpoint, url, clientTimeout: WebhookTurn.clientTimeout)
+        }
+        guard let answer else { throw failure(url, WebhookFailure.timedOut.reason) }
+        return answer
     }
 
     private func answer(
@@ -118,39 +138,5 @@ extension Result<WebhookAnswer, WebhookFailure> {
         case .success(let answer): RetryRule.Advice(status: answer.status, retryAfterSeconds: answer.retryAfterSeconds)
         case .failure(let failure): failure.isDisconnection ? .backOff : .stop
         }
-    }
-}
-
-/// The parts of a webhook's URL, `https://HOST[:PORT][/PATH]`.
-struct WebhookURL: Equatable {
-    let host: String
-    let port: Int
-    /// Host and port as written in the URL.
-    let authority: String
-    /// Not escaped.
-    let path: String
-
-    /// Nil for any other text.
-    init?(_ text: String) {
-        let scheme = "https://"
-        guard text.lowercased().hasPrefix(scheme) else { return nil }
-        let rest = text.dropFirst(scheme.count)
-        let authority = rest.prefix { $0 != "/" }
-        path = PercentEncoding.decode(rest.dropFirst(authority.count))
-        self.authority = String(authority)
-        var host = authority
-        var port = Substring("443")
-        if authority.hasPrefix("["), let end = authority.firstIndex(of: "]") {
-            host = authority[authority.index(after: authority.startIndex)..<end]
-            let after = authority[authority.index(after: end)...]
-            guard after.isEmpty || after.hasPrefix(":") else { return nil }
-            if after.count > 1 { port = after.dropFirst() }
-        } else if let colon = authority.lastIndex(of: ":") {
-            host = authority[..<colon]
-            port = authority[authority.index(after: colon)...]
-        }
-        guard !host.isEmpty, !authority.contains("@"), let number = UInt16(port) else { return nil }
-        self.host = String(host)
-        self.port = Int(number)
     }
 }
