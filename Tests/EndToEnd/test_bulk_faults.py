@@ -56,6 +56,11 @@ def server(tmp_path_factory):
 
 
 def submit_through_balancer(plane, folder, objects, *flags, is_cut=lambda number: False):
+    done = run_through_balancer(plane, folder, objects, "submit", *flags, is_cut=is_cut)
+    return done.returncode, done.stderr
+
+
+def run_through_balancer(plane, folder, objects, *words, is_cut):
     """`is_cut(number)` is asked before each piece of data from the server, and closes the connection of that number."""
     config = yaml.safe_load(pathlib.Path(plane.kubeconfig).read_text())
     cluster = config["clusters"][0]["cluster"]
@@ -75,10 +80,10 @@ def submit_through_balancer(plane, folder, objects, *flags, is_cut=lambda number
         cluster["server"] = f"https://127.0.0.1:{balancer.server_address[1]}"
         (folder / "config").write_text(json.dumps(config))
         (folder / "objects.json").write_text("\n".join(map(json.dumps, objects)))
-        done = subprocess.run([BIN / "martlet-wire", "submit", "--kubeconfig", "config", *flags, "-f", "objects.json"],
+        done = subprocess.run([BIN / "martlet-wire", *words, "--kubeconfig", "config", "-f", "objects.json"],
                               cwd=folder, capture_output=True, text=True)
         balancer.shutdown()
-    return done.returncode, done.stderr
+    return done
 
 
 def secret(name, **fields):
@@ -108,6 +113,23 @@ def test_submit_finds_a_lost_create_whose_object_is_replaced(server, tmp_path):
 
     result = submit_through_balancer(server, tmp_path, [secret("lost")], is_cut=replace_and_cut)
     assert result == (0, "1 of 1 objects created\n")
+
+
+def test_an_atomic_apply_whose_response_is_lost_brings_back_no_deleted_object(server, tmp_path):
+    secrets = "/api/v1/namespaces/default/secrets"
+    same = secret("same", stringData={"a": "b"})
+    assert run_through_balancer(server, tmp_path, [same], "apply", "--atomic", is_cut=lambda _: False).returncode == 0
+    cuts = []
+
+    def delete_and_cut(number):
+        if cuts or ask(connect(server), "DELETE", f"{secrets}/finished")[0] != 200:
+            return False
+        cuts.append(number)
+        return True
+
+    done = run_through_balancer(server, tmp_path, [secret("finished"), same], "apply", "--atomic", is_cut=delete_and_cut)
+    assert cuts and (done.returncode, done.stdout) == (0, "secret/finished created\nsecret/same unchanged\n"), done
+    assert ask(connect(server), "GET", f"{secrets}/finished")[0] == 404
 
 
 def check_effects(bulk, plane, interrupt):

@@ -67,6 +67,8 @@ enum BulkMessages {
         batch.add(10, settings.isDryRun)
         batch.add(11, settings.runID)
         batch.add(12, true)  // nobody resumes the run
+        // A run has only one atomic batch, so each attempt belongs to the same delivery.
+        if settings.isAtomic { batch.add(13, settings.runID) }
         return batch.bytes
     }
 

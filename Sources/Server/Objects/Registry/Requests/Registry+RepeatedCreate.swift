@@ -24,8 +24,16 @@ extension APIError {
         message: "the operation may have taken effect: its user has had so many runs that the server cannot tell a new "
             + "run ID from an old one; run it as another user, or without a run ID")
 
+    fileprivate static let tooManyRequestIDs = APIError(
+        code: 504, reason: .timeout,
+        message:
+            "the operation may have taken effect: its user has had so many request IDs that the server cannot tell "
+            + "a new one from an old one; use a run ID instead, or run it as another user")
+
     /// Whether an earlier request with the same ID may have taken effect.
-    package var isAboutUsedID: Bool { self == .usedRequestID || self == .tooManyRuns || self == .precedesCreate }
+    package var isAboutUsedID: Bool {
+        self == .usedRequestID || self == .tooManyRuns || self == .tooManyRequestIDs || self == .precedesCreate
+    }
 }
 
 extension Registry {
@@ -69,11 +77,12 @@ extension Registry {
             if let found, RunRecord(found.value).contains(id.index) { throw .usedRequestID }
             record = (recordKey, found?.revision ?? Revision.none)
         }
-        // A run is listed before its record is removed.
-        if let run = id.series.keys(of: operation.caller.name).forgotten, let list = try entry(at: run.listKey)?.value,
-            run.isIn(list)
-        {
-            throw ForgottenRun.isFull(list) ? APIError.tooManyRuns : APIError.usedRequestID
+        // An ID is listed before its mark or record is removed.
+        let forgotten: ForgottenID? =
+            recordKey == nil ? ForgottenID(key, of: .ids) : id.series.keys(of: operation.caller.name).forgotten
+        if let forgotten, let list = try entry(at: forgotten.listKey)?.value, forgotten.isIn(list) {
+            guard ForgottenID.isFull(list) else { throw .usedRequestID }
+            throw forgotten.kind == .run ? APIError.tooManyRuns : APIError.tooManyRequestIDs
         }
         try checkWasNotRejected(id, operation)
         return RequestMark(key: key, value: Array(name.utf8), record: record)

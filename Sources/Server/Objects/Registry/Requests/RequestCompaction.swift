@@ -2,8 +2,8 @@ package import Store
 package import StoreCore
 
 /// Limits what the store records about creates, once their history is compacted. It moves the marks of each run into
-/// its ``RunRecord``, and removes the oldest records and marks of the users who have the most. A resumable run
-/// then remains as a ``ForgottenRun``.
+/// its ``RunRecord``, and removes the oldest records and marks of the users who have the most. A request ID or a
+/// resumable run then remains as a ``ForgottenID``.
 ///
 /// Several servers may do that at the same time.
 package struct RequestCompaction: Sendable {
@@ -68,17 +68,16 @@ package struct RequestCompaction: Sendable {
         }
         let share: Int = Self.share(of: countMax, among: revisions.values.map(\.count))
         let newestRemoved: [[UInt8]: Revision] = revisions.compactMapValues { $0.sorted().dropLast(share).last }
-        try await remove(below: prefix, areRuns: kind == .run) {
+        try await remove(below: prefix, forgetting: kind) {
             $0.revision <= min(horizon, newestRemoved[user($0)] ?? Revision.none)
         }
     }
 
-    private func listAsForgotten(_ records: [Entry]) async throws(StoreError) {
-        let runs: [ForgottenRun] = records.map { ForgottenRun(record: $0.key) }
-        for (key, added) in Dictionary(grouping: runs, by: \.listKey) {
+    private func listAsForgotten(_ ids: [ForgottenID]) async throws(StoreError) {
+        for (key, added) in Dictionary(grouping: ids, by: \.listKey) {
             let found: StoredEntry? = try store.get(key)
             var list: [UInt8] = found?.value ?? []
-            for run in added { run.add(to: &list) }
+            for id in added { id.add(to: &list) }
             _ = try await store.put(key, list, expecting: found?.modRevision ?? Revision.none)
         }
     }
@@ -95,14 +94,14 @@ package struct RequestCompaction: Sendable {
     }
 
     /// - Throws: ``StoreError/conflict(current:)`` if one of the entries has changed meanwhile.
-    private func remove(below prefix: [UInt8], areRuns: Bool = false, where isOld: (Entry) -> Bool)
+    private func remove(below prefix: [UInt8], forgetting kind: RequestSeries.Kind? = nil, where isOld: (Entry) -> Bool)
         async throws(StoreError)
     {
         var pages = Pages(below: prefix, of: store)
         while let page = try pages.next() {
             let old: [Entry] = page.filter(isOld)
             guard !old.isEmpty else { continue }
-            if areRuns { try await listAsForgotten(old) }
+            if let kind { try await listAsForgotten(old.compactMap { ForgottenID($0.key, of: kind) }) }
             let removal = Transaction(
                 if: old.map { Compare($0.key, .equal, .modRevision($0.revision)) },
                 then: old.map { .delete(.key($0.key)) })

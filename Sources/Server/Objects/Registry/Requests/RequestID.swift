@@ -58,7 +58,7 @@ package final class RequestSeries: Sendable {
         /// The key of the ``RunRecord``; nil outside of runs.
         let record: [UInt8]?
         /// Nil unless the run can be resumed.
-        var forgotten: ForgottenRun?
+        var forgotten: ForgottenID?
 
         func mark(of index: UInt64) -> [UInt8] {
             var key: [UInt8] = []
@@ -104,7 +104,7 @@ package final class RequestSeries: Sendable {
         let record: [UInt8] = folder + digits("\(user)\0\(runID)", count: 20)
         return Keys(
             user: user, markPrefix: Self.runMarks + Array(record.dropFirst(Self.root.count)), record: record,
-            forgotten: kind == .run ? ForgottenRun(record: record) : nil)
+            forgotten: ForgottenID(record, of: kind))
     }
 }
 
