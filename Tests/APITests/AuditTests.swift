@@ -291,7 +291,7 @@ struct AuditTests {
 }
 
 /// An audit log in memory.
-private final class RecordedEvents: AuditBackend {
+final class RecordedEvents: AuditBackend {
     private let lines = Mutex<[[UInt8]]>([])
     /// Whether events can be written.
     let works = Mutex(true)
@@ -312,7 +312,7 @@ private final class RecordedEvents: AuditBackend {
 }
 
 /// An event, which can be looked into by paths such as `objectRef.name`.
-private struct RecordedEvent {
+struct RecordedEvent {
     private let json: Value
 
     init(_ line: [UInt8]) { json = (try? Value(json: line)) ?? .null }

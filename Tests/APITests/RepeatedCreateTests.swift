@@ -113,7 +113,7 @@ struct RepeatedCreateTests {
     func lateWrite(isCompacted: Bool) async throws {
         let world = try await World()
         let request: ObjectRequest = request(#""name":"x""#, id(0, .run))
-        guard case .writing(let late) = await world.server.begin(request) else {
+        guard case .deferred(let late) = await world.server.begin(request) else {
             throw WorldError(what: "not deferred")
         }
         #expect(await world.server.respond(to: request).result.httpStatus == 201)
@@ -158,17 +158,37 @@ struct RepeatedCreateTests {
         for one in [requests[0], requests[1], requests[9], new] {
             codes.append(await world.server.respond(to: one).result.httpStatus)
         }
-        #expect(codes == [504, kind == .run ? 504 : 201, 504, 201])
+        #expect(codes == [504, kind == .temporaryRun ? 201 : 504, 504, 201])
+    }
+
+    @Test(
+        "is refused once its user's forgotten IDs of that kind are too many", arguments: [RequestSeries.Kind.ids, .run])
+    func tooManyIDs(kind: RequestSeries.Kind) async throws {
+        let world = try await World()
+        let first: ObjectRequest = request(#""name":"x""#, id(0, kind))
+        _ = await world.server.respond(to: first)
+        try await world.must(.delete("\(Self.maps)/x"))
+        for _ in 0..<2 { try await compact(world, keeping: 0) }
+        var lists: [[UInt8]] = []
+        try world.store.withRange(.prefix(RequestSeries.root), limit: 10) { key, _, _ in lists.append([UInt8](key)) }
+        try #require(lists.count == 1)
+        _ = try await world.store.put(lists[0], Array(repeating: 0, count: 12_288))
+        let error: APIError? = await #expect(throws: APIError.self) {
+            try await world.server.respond(to: first).result.get()
+        }
+        #expect(error?.isAboutUsedID == true && error?.message.contains("as another user") == true)
+        let other: ObjectRequest = request(#""name":"y""#, id(0, kind == .run ? .ids : .run))
+        #expect(await world.server.respond(to: other).result.httpStatus == 201)
     }
 
     @Test("finds each forgotten run in a list of limited size")
     func forgottenRuns() {
-        let runs: [ForgottenRun] = (0..<2_100).map { ForgottenRun(record: Array("run-\($0)".utf8)) }
+        let runs: [ForgottenID] = (0..<2_100).compactMap { ForgottenID(Array("run-\($0)".utf8), of: .run) }
         var list: [UInt8] = []
         for run in runs.prefix(100) { run.add(to: &list) }
         #expect(runs.count { $0.isIn(list) } == 100)
         for run in runs { run.add(to: &list) }
-        #expect(list.count == 8_192 && runs.allSatisfy { $0.isIn(list) })
+        #expect(list.count == 12_288 && runs.allSatisfy { $0.isIn(list) })
     }
 
     @Test("has a record of limited size that forgets no index, and keeps wide and new gaps")

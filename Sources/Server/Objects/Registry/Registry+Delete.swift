@@ -76,10 +76,8 @@ extension Registry {
         case .markAndRemove(let marked):
             return .object(try await markAndRemove(stored, tree, as: marked, operation), status: 200)
         case .remove:
-            let removed: EncodedObject =
-                if let deferred = try deferRemoval(of: stored, tree, operation) { deferred } else {
-                    try await remove(stored, tree, operation)
-                }
+            let removed: EncodedObject = try await remove(
+                stored, tree, operation, from: storage(forLastWriteOf: operation))
             guard tree.type.traits.contains(.deletionReturnsObject) else {
                 return .tree(deleted(tree, operation), status: 200)
             }
@@ -105,31 +103,17 @@ extension Registry {
         return object
     }
 
-    /// Returns the object with a provisional revision; nil if the operation has to remove it by itself.
-    private func deferRemoval(
-        of stored: EncodedObject, _ tree: Message, _ operation: Operation
-    ) throws(StoreError) -> EncodedObject? {
-        guard operation.deferred != nil, writes(operation),
-            let revision = try deferWrite(
-                nil, at: key(operation, name: tree.metadata.name), expecting: stored.revision,
-                with: companions(ofDeleted: tree, operation), for: operation)
-        else { return nil }
-        var removed = stored
-        removed.revision = revision
-        return removed
-    }
-
     /// Returns the object with the revision of its removal.
     private func remove(
-        _ stored: EncodedObject, _ tree: Message, _ operation: Operation
+        _ stored: EncodedObject, _ tree: Message, _ operation: Operation, from storage: ObjectStorage
     ) async throws(StoreError) -> EncodedObject {
         guard writes(operation) else { return stored }
         var removed = stored
         let key: [UInt8] = key(operation, name: tree.metadata.name)
-        removed.revision = try await hub.removing(stored, at: key) { () async throws(StoreError) in
+        removed.revision = try await hub.removing(stored, at: key, from: storage) { () async throws(StoreError) in
             try await storage.delete(key, expecting: stored.revision, with: companions(ofDeleted: tree, operation))
         }
-        operation.receipt?.add(removed.revision)
+        operation.noteWrite(at: removed.revision)
         return removed
     }
 
@@ -143,9 +127,9 @@ extension Registry {
         do throws(StoreError) { object = try await mark(stored, tree, as: marked, operation) } catch {
             // A full disk takes only deletions, which must go on to free space.
             guard error == .noSpace || error == .tooLarge else { throw error }
-            return EncodedObject(marked, revision: try await remove(stored, tree, operation).revision)
+            return EncodedObject(marked, revision: try await remove(stored, tree, operation, from: storage).revision)
         }
-        do throws(StoreError) { return try await remove(object, marked, operation) } catch {
+        do throws(StoreError) { return try await remove(object, marked, operation, from: storage) } catch {
             // Another request has removed the pod, or given it a finalizer. A retry could delete a new pod of this name.
             guard case .conflict(let current) = error, current != object.revision else { throw error }
             return object

@@ -207,21 +207,18 @@ extension Registry {
         _ object: EncodedObject, at key: [UInt8], with companions: ObjectStorage.Companions = .init(),
         for operation: Operation? = nil
     ) async throws(StoreError) -> ObjectStorage.WriteResult {
+        var storage: ObjectStorage = storage
         if storage.isOverQuota {
             try await checkFitsFullStore(key, object.bytes, operation)
         } else {
             quotaReserve.refill()
-            if let operation,
-                let revision = try deferWrite(
-                    object, at: key, expecting: object.revision, with: companions, for: operation)
-            {
-                return .written(revision)
-            }
+            if let operation { storage = self.storage(forLastWriteOf: operation) }
         }
-        let result: ObjectStorage.WriteResult = try await hub.writing(object, at: key) { () async throws(StoreError) in
+        let result: ObjectStorage.WriteResult = try await hub.writing(object, at: key, to: storage) {
+            [storage] () async throws(StoreError) in
             try await storage.put(key, object.bytes, expecting: object.revision, with: companions)
         }
-        if let receipt = operation?.receipt, case .written(let revision) = result { receipt.add(revision) }
+        if case .written(let revision) = result { operation?.noteWrite(at: revision) }
         return result
     }
 }

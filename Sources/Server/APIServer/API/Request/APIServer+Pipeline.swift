@@ -23,7 +23,7 @@ extension APIServer {
         _ request: inout RequestContext, decode: (inout RequestContext) async throws(APIError) -> Work<Answer>
     ) async -> Result<Answer, APIError> {
         request.audit = audit.map { AuditRecord($0, of: request, registry.environment) }
-        var write: WriteLog.Pending?
+        let result: Result<Answer, APIError>
         do throws(APIError) {
             request.user = try await authenticate(request)  // 401
             try await request.audit?.begin(by: request.user)
@@ -39,37 +39,39 @@ extension APIServer {
                 case .operation(var operation, let handler, let encode):
                     operation.authorizedAt = authorizedAt
                     let record: AuditRecord? = request.attach(to: &operation)
-                    write = writes?.begin(&operation, of: request)
+                    request.loggedWrite = writes?.begin(&operation, of: request)
                     let fault: InjectedFaults.Effect? = try faults?.inject(into: &operation, of: request)  // 429, 5xx
                     if request.mayDefer, fault == nil, handler == .registry(.objects) {
-                        request.deferral = Deferral(of: operation, write)
-                        operation.deferred = request.deferral?.write
+                        request.deferred = DeferredWrite(of: operation)
+                        operation.deferred = request.deferred
                     }
                     return try await onSuitableThread(operation, isCrowded: request.isCrowded, on: request.threads) {
                         [self] (operation) async throws(APIError) in
-                        let outcome: Outcome = try await executeInOrder(operation, by: handler, record)  // 4xx, 5xx
+                        let outcome: Outcome = try await execute(operation, by: handler, record)  // 4xx, 5xx
                         try fault?(outcome)
                         return try await encode(outcome, operation)
                     }
                 }
             }
-            // ``finish(_:after:)`` takes the remaining steps.
-            guard request.deferral?.write.isTaken != true else { return .success(answer) }
-            // A request for a group that is not served gets a response, not an error.
-            writes?.end(
-                write, of: request, error: (answer as? APIResponse)?.status == 404 ? APIError.unknownPath : nil,
-                registry)
-            return .success(answer)
-        } catch {
-            if request.deferral?.write.isTaken != true { record(error, of: request, write) }
-            return .failure(error)
-        }
+            result = .success(answer)
+        } catch { result = .failure(error) }
+        if !request.isDeferred { conclude(request, result) }
+        return result
     }
 
-    func record(_ error: APIError, of request: RequestContext, _ write: WriteLog.Pending?) {
-        writes?.end(write, of: request, error: error, registry)
-        // As in Kubernetes, a request without a seat has only a code.
-        if error.trigger != .flowControl { request.audit?.record(error) }
+    /// Gives the audit record and the write log the result of a request. Called once for each request.
+    func conclude<Answer>(_ request: RequestContext, _ result: Result<Answer, APIError>) {
+        switch result {
+        case .success(let answer):
+            // A request for a group that is not served gets a response, not an error.
+            writes?.end(
+                request.loggedWrite, of: request,
+                error: (answer as? APIResponse)?.status == 404 ? APIError.unknownPath : nil, registry)
+        case .failure(let error):
+            writes?.end(request.loggedWrite, of: request, error: error, registry)
+            // As in Kubernetes, a request without a seat has only a code.
+            if error.trigger != .flowControl { request.audit?.record(error) }
+        }
     }
 
     /// Runs `work` so that the log names the request if the process dies meanwhile.
@@ -103,13 +105,26 @@ extension APIServer {
         }
     }
 
-    /// - Parameter record: Gets what the client sent, and the outcome.
+    /// - Parameter record: Gets what the client sent, and the outcome unless that is provisional.
     func execute(
         _ operation: Operation, by handler: OperationHandler, _ record: AuditRecord?
     ) async throws(APIError) -> Outcome {
-        RequestActivity.trapIfInjected()
         defer { record?.record(patchOf: operation) }
         var outcome: Outcome
+        if let pending = PendingWrites.current, !pending.isEmpty {
+            outcome = try await pending.execute(operation) { () async throws(APIError) in
+                try await dispatch(operation, to: handler)
+            }
+        } else {
+            outcome = try await dispatch(operation, to: handler)
+        }
+        if operation.deferred?.isTaken != true { await record?.record(&outcome, of: operation) }
+        return outcome
+    }
+
+    private func dispatch(_ operation: Operation, to handler: OperationHandler) async throws(APIError) -> Outcome {
+        RequestActivity.trapIfInjected()
+        let outcome: Outcome
         switch handler {
         case .registry(let action) where operation.verb == .watch && operation.channel != .component:
             let account: any WatchAccount = try watchMemory.account(for: operation)
@@ -128,7 +143,6 @@ extension APIServer {
         // Only an HTTP request has the client's connection.
         case .connection: throw .unknownPath
         }
-        if operation.deferred?.isTaken != true { await record?.record(&outcome, of: operation) }
         return outcome
     }
 

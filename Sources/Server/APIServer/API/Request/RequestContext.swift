@@ -54,8 +54,10 @@ struct RequestContext: Sendable {
     var counted: RequestClass?
     /// Nil until it has an operation.
     var warnings: Warnings?
+    /// Nil outside of test clusters, and until it has an operation.
+    var loggedWrite: WriteLog.Pending?
     /// Nil unless its operation may leave a write.
-    var deferral: Deferral?
+    var deferred: DeferredWrite?
 
     init(from sender: RequestSender?, _ target: RequestTarget, method: String, query: QueryParameters) {
         self.sender = sender
@@ -66,6 +68,9 @@ struct RequestContext: Sendable {
     }
 
     var slot: (any RequestSlot)? { place?.slot }
+
+    /// Whether its operation has left a write, so that it ends in ``APIServer/finish(_:after:)``.
+    var isDeferred: Bool { deferred?.isTaken == true }
 
     /// Whether it is a client's change or may be a connection, whose permission may end with its namespace.
     var mayOutliveRights: Bool {

@@ -78,7 +78,7 @@ final class JobExecution: Sendable {
     private func begin(
         _ job: OpenBatch.Job, at position: OperationSchedule.Position, as request: ObjectRequest,
         after pending: PendingWrites? = nil
-    ) async -> (WritingRequest, OperationWorkers.StepAfterWrite)? {
+    ) async -> (DeferredRequest, OperationWorkers.StepAfterWrite)? {
         let start = server.revision
         if let (index, error) = job.settings.interruption.withLock({ $0 }), index < position.index {
             finished.withLock { $0.append((position, [(BulkOutcome(id: job.operations[0].id, error), nil)])) }
@@ -90,7 +90,7 @@ final class JobExecution: Sendable {
         } else {
             switch await begin(request, after: pending) {
             case .responded(let response): first = attempt(job, response)
-            case .writing(let request):
+            case .deferred(let request):
                 let next: OperationWorkers.StepAfterWrite = { [self] written in
                     await conclude(
                         job, at: position, since: start, after: await finish(request, of: job, after: written))
@@ -104,7 +104,7 @@ final class JobExecution: Sendable {
         return nil
     }
 
-    private func begin(_ request: ObjectRequest, after pending: PendingWrites?) async -> BegunRequest {
+    private func begin(_ request: ObjectRequest, after pending: PendingWrites?) async -> DeferredRequest.Beginning {
         guard let pending else { return await server.begin(request) }
         return await PendingWrites.$current.withValue(pending) { await server.begin(request) }
     }
@@ -170,7 +170,7 @@ final class JobExecution: Sendable {
         }
     }
 
-    private func finish(_ request: WritingRequest, of job: OpenBatch.Job, after written: DeferredWrite.Result) async
+    private func finish(_ request: DeferredRequest, of job: OpenBatch.Job, after written: DeferredWrite.Result) async
         -> Attempt
     {
         attempt(job, await server.finish(request, after: written))

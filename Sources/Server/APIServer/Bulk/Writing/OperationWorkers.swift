@@ -19,7 +19,7 @@ final class OperationWorkers: Sendable {
 
     private struct State {
         var work: Deque<Work> = []
-        var unsent: [(request: WritingRequest, next: StepAfterWrite)] = []
+        var unsent: [(request: DeferredRequest, next: StepAfterWrite)] = []
         /// The workers, and the groups of writes that are in the store.
         var activeCount: Int = 0
         var isClosed: Bool = false
@@ -44,7 +44,7 @@ final class OperationWorkers: Sendable {
     func add(_ steps: [Step]) { change { $0.work += steps.lazy.map(Work.step) } }
 
     /// Called by a step. Stores the request's write with others, and then adds the next step.
-    func store(_ request: WritingRequest, then next: @escaping StepAfterWrite) {
+    func store(_ request: DeferredRequest, then next: @escaping StepAfterWrite) {
         state.withLock { $0.unsent.append((request, next)) }
     }
 
@@ -75,7 +75,7 @@ final class OperationWorkers: Sendable {
         }
     }
 
-    private func send(_ writes: [(request: WritingRequest, next: StepAfterWrite)]) {
+    private func send(_ writes: [(request: DeferredRequest, next: StepAfterWrite)]) {
         server.store(writes.map(\.request)) { [self, steps = writes.map(\.next)] results in
             change { state in
                 // They go first, since they end operations.

@@ -6,7 +6,7 @@ import Wire
 
 /// The last write of an operation, which the operation leaves to its caller instead of waiting for the store.
 ///
-/// The operation continues as if the write had succeeded at a provisional revision, and so frees its task and its decoded
+/// The operation writes to ``ObjectStorage/deferred(_:_:)``, continues as if the write had succeeded at a provisional revision, and so frees its task and its decoded
 /// objects for the next operation. The caller stores many such writes at once, each as a transaction of its own, and
 /// reports no outcome before that.
 package final class DeferredWrite: Sendable {
@@ -19,15 +19,17 @@ package final class DeferredWrite: Sendable {
 
     private enum State {
         case open, declined
-        /// - Parameter place: Where the ``WatchHub`` has the written object.
-        case taken(PreparedWrite, place: UInt64?)
+        case taken(PreparedWrite)
         /// It is among ``PendingWrites``.
         case pending
     }
 
+    /// As it is executed again if the store refuses the write.
+    package let operation: Operation
     private let state: Mutex<State> = Mutex(.open)
+    private let endings: Mutex<[@Sendable () -> Void]> = Mutex([])
 
-    package init() {}
+    package init(of operation: Operation) { self.operation = operation }
 
     /// Whether the operation has left a write.
     package var isTaken: Bool {
@@ -42,60 +44,65 @@ package final class DeferredWrite: Sendable {
     /// Has the operation wait for its write after all, since it has done something that must not be repeated.
     func decline() { state.withLock { if case .open = $0 { $0 = .declined } } }
 
+    /// Returns the provisional revision.
+    ///
+    /// - Parameter value: Nil for a deletion.
+    func take(
+        _ key: [UInt8], _ value: [UInt8]?, expecting expected: Revision, with companions: ObjectStorage.Companions,
+        for store: Store
+    ) throws(StoreError) -> Revision {
+        if let pending = PendingWrites.current {
+            try pending.add(self, as: companions.transaction(key, value, expecting: expected), of: key)
+            state.withLock { $0 = .pending }
+        } else {
+            let write: PreparedWrite = try store.prepare(companions.proposal(key, value, expecting: expected))
+            state.withLock { $0 = .taken(write) }
+        }
+        return Revision(AtomicBatch.firstRevision)
+    }
+
+    /// Calls `body` when the store has decided about the write, or at once if there is none.
+    func whenSettled(_ body: @escaping @Sendable () -> Void) {
+        if isTaken { endings.withLock { $0.append(body) } } else { body() }
+    }
+
+    func settle() { for ending in endings.withLock({ exchange(&$0, with: []) }) { ending() } }
+
     fileprivate var isOpen: Bool { state.withLock { if case .open = $0 { true } else { false } } }
 
-    fileprivate var taken: (write: PreparedWrite, place: UInt64?)? {
-        state.withLock { if case .taken(let write, let place) = $0 { (write, place) } else { nil } }
+    fileprivate var prepared: PreparedWrite? {
+        state.withLock { if case .taken(let write) = $0 { write } else { nil } }
     }
-
-    fileprivate func take(_ write: PreparedWrite, place: UInt64?) {
-        state.withLock { $0 = .taken(write, place: place) }
-    }
-
-    fileprivate func markPending() { state.withLock { $0 = .pending } }
 }
 
 extension Registry {
-    /// Leaves the last write of an operation to its caller, if that allows it.
-    ///
-    /// - Parameter object: The new version with the revision that it replaces; nil for a deletion.
-    /// - Returns: The provisional revision; nil if the operation has to write by itself.
-    func deferWrite(
-        _ object: EncodedObject?, at key: [UInt8], expecting expected: Revision,
-        with companions: ObjectStorage.Companions, for operation: Operation
-    ) throws(StoreError) -> Revision? {
+    /// Returns where the last write of an operation goes.
+    func storage(forLastWriteOf operation: Operation) -> ObjectStorage {
         // An etcd gets a call for each write anyway.
-        guard let deferred = operation.deferred, deferred.isOpen, case .store(let store) = storage, !store.isCopy
-        else { return nil }
-        guard Budget.spend() else { throw .tooLarge }
-        if let pending = PendingWrites.current {
-            let write: Transaction = companions.transaction(key, object?.bytes, expecting: expected)
-            try pending.add(write, of: key, isCached: hub.isCached(operation.type)) { () throws(StoreError) in
-                guard let object else { return nil }
-                return try hub.beginWriting(object, at: key)
-            }
-            deferred.markPending()
-            return Revision(AtomicBatch.firstRevision)
-        }
-        let write = try store.prepare(companions.proposal(key, object?.bytes, expecting: expected))
-        var place: UInt64?
-        if let object { place = try hub.beginWriting(object, at: key) }
-        deferred.take(write, place: place)
-        return Revision(AtomicBatch.firstRevision)
+        guard let write = operation.deferred, write.isOpen, case .store(let store) = storage, !store.isCopy
+        else { return storage }
+        if hub.isCached(operation.type) { PendingWrites.current?.markFull() }
+        return .deferred(store, write)
     }
 
     /// Stores the writes that operations have left.
     ///
     /// - Parameter completion: Called once, on a thread of the store, which it must not hold up.
     /// - Precondition: There is a write, each ``DeferredWrite/isTaken``, and none is among ``PendingWrites``.
-    package func store(_ deferred: [DeferredWrite], completion: @escaping @Sendable ([DeferredWrite.Result]) -> Void) {
-        let taken = deferred.compactMap(\.taken)
-        precondition(taken.count == deferred.count, "an operation has left no write")
-        let places = taken.compactMap(\.place)
-        hub.store.propose(all: taken.map(\.write)) { [hub] results in
-            for place in places { hub.endWriting(at: place) }
+    package func store(_ writes: [DeferredWrite], completion: @escaping @Sendable ([DeferredWrite.Result]) -> Void) {
+        let prepared: [PreparedWrite] = writes.compactMap(\.prepared)
+        precondition(prepared.count == writes.count, "an operation has left no write")
+        hub.store.propose(all: prepared) { results in
+            for write in writes { write.settle() }
             completion(results.map(DeferredWrite.Result.init))
         }
+    }
+}
+
+extension Operation {
+    /// Tells the receipt about a write. That of a deferred write gets the real revision when it is stored.
+    func noteWrite(at revision: Revision) {
+        if let receipt, deferred?.isTaken != true { receipt.add(revision) }
     }
 }
 

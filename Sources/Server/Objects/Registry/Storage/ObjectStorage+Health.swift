@@ -5,7 +5,7 @@ extension ObjectStorage {
     /// Why nothing can be read or written; nil if it can.
     package var problem: String? {
         switch self {
-        case .store(let store): store.writability == .closed ? "the store is closed" : nil
+        case .store(let store), .deferred(let store, _): store.writability == .closed ? "the store is closed" : nil
         case .batch(let batch): batch.base.problem
         }
     }
@@ -21,14 +21,14 @@ extension ObjectStorage {
 
     private var keyServiceState: KeyServiceState {
         switch self {
-        case .store(let store): store.keyServiceState
+        case .store(let store), .deferred(let store, _): store.keyServiceState
         case .batch(let batch): batch.base.keyServiceState
         }
     }
 
     package var spaceProblem: String? {
         switch self {
-        case .store(let store):
+        case .store(let store), .deferred(let store, _):
             store.isUpstreamFull ? "etcd is full: only reads and deletes go on" : store.writability.spaceProblem
         case .batch(let batch): batch.base.spaceProblem
         }

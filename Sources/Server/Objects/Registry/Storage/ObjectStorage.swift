@@ -20,6 +20,8 @@ package enum ObjectStorage: Sendable {
     case store(Store)
     /// An atomic batch that is being executed: its writes, over the objects that were there before.
     case batch(AtomicBatch)
+    /// The store for an operation's last write, which the operation's caller makes later.
+    case deferred(Store, DeferredWrite)
 
     /// One version of an object. Its bytes stay where they are until they are asked for.
     package enum Entry {
@@ -71,7 +73,7 @@ extension ObjectStorage {
     package func get(_ key: [UInt8]) throws(StoreError) -> Entry? {
         try PendingWrites.check(reading: key)
         return switch self {
-        case .store(let store): try store.get(key).map { .stored($0) }
+        case .store(let store), .deferred(let store, _): try store.get(key).map { .stored($0) }
         case .batch(let batch): try batch.get(key)
         }
     }
@@ -103,7 +105,7 @@ extension ObjectStorage {
     ) throws(StoreError) -> Bool {
         try PendingWrites.check(reading: range)
         return switch self {
-        case .store(let store):
+        case .store(let store), .deferred(let store, _):
             try store.withPage(of: range, at: revision, limit: limit) { (key, value, version) throws(StoreError) in
                 try visit(key, value, version.modRevision)
             }.hasMore
@@ -117,7 +119,7 @@ extension ObjectStorage {
     func count(_ range: KeyRange, at revision: Revision) throws(StoreError) -> Int {
         try PendingWrites.check(reading: range)
         return switch self {
-        case .store(let store): try store.count(range, at: revision)
+        case .store(let store), .deferred(let store, _): try store.count(range, at: revision)
         case .batch(let batch): try batch.count(range, at: revision)
         }
     }
@@ -126,7 +128,7 @@ extension ObjectStorage {
     /// although nothing has changed.
     func isOutdated(_ key: [UInt8]) throws(StoreError) -> Bool {
         switch self {
-        case .store(let store): try store.isOutdated(key)
+        case .store(let store), .deferred(let store, _): try store.isOutdated(key)
         case .batch(let batch): try batch.base.isOutdated(key)
         }
     }
@@ -138,7 +140,7 @@ extension ObjectStorage {
     /// The newest revision that can be read.
     package var revision: Revision {
         switch self {
-        case .store(let store): store.revision
+        case .store(let store), .deferred(let store, _): store.revision
         case .batch(let batch): batch.base.revision
         }
     }
@@ -146,7 +148,7 @@ extension ObjectStorage {
     /// The oldest revision that can be read; ``Revision/none`` before the first compaction.
     var compactedRevision: Revision {
         switch self {
-        case .store(let store): store.compactedRevision
+        case .store(let store), .deferred(let store, _): store.compactedRevision
         case .batch(let batch): batch.base.compactedRevision
         }
     }
@@ -154,7 +156,7 @@ extension ObjectStorage {
     /// Whether reads can be older than the newest write, since others write too. A batch begins with the newest state.
     var mayBeBehind: Bool {
         switch self {
-        case .store(let store): store.isClustered
+        case .store(let store), .deferred(let store, _): store.isClustered
         case .batch: false
         }
     }
@@ -162,7 +164,7 @@ extension ObjectStorage {
     /// Whether this member decides about writes, as far as it knows. Its reads are then most likely the newest.
     var isDeciding: Bool {
         switch self {
-        case .store(let store): store.isDeciding
+        case .store(let store), .deferred(let store, _): store.isDeciding
         case .batch(let batch): batch.base.isDeciding
         }
     }
@@ -172,7 +174,7 @@ extension ObjectStorage {
     /// - Throws: ``StoreError/noLeader``, ``StoreError/overloaded``, ``StoreError/closed``.
     func confirmNewest() async throws(StoreError) {
         switch self {
-        case .store(let store): try await store.confirmNewest()
+        case .store(let store), .deferred(let store, _): try await store.confirmNewest()
         case .batch(let batch): try await batch.base.confirmNewest()
         }
     }
@@ -228,12 +230,14 @@ extension ObjectStorage {
     ) async throws(StoreError) -> WriteResult {
         // The object or its quota usage may be incomplete. The client gets the reason from the budget.
         guard Budget.spend() else { throw .tooLarge }
-        try PendingWrites.checkIsInTurn()
         switch self {
         case .store(let store):
+            try PendingWrites.checkIsInTurn()
             guard !companions.isEmpty else { return .written(try await store.put(key, value, expecting: expected)) }
             return try await store.put(key, value, expecting: expected, with: companions)
         case .batch(let batch): return try batch.write(key, value, expecting: expected, with: companions)
+        case .deferred(let store, let write):
+            return .written(try write.take(key, value, expecting: expected, with: companions, for: store))
         }
     }
 
@@ -246,9 +250,9 @@ extension ObjectStorage {
         _ key: [UInt8], expecting expected: Revision, with companions: Companions = Companions()
     ) async throws(StoreError) -> Revision {
         guard Budget.spend() else { throw .tooLarge }
-        try PendingWrites.checkIsInTurn()
         switch self {
         case .store(let store):
+            try PendingWrites.checkIsInTurn()
             guard !companions.isEmpty else { return try await store.delete(key, expecting: expected) }
             return try await store.delete(key, expecting: expected, with: companions)
         case .batch(let batch):
@@ -256,6 +260,8 @@ extension ObjectStorage {
             guard case .written(let revision) = try batch.write(key, nil, expecting: expected, with: companions)
             else { throw .conflict(current: expected) }
             return revision
+        case .deferred(let store, let write):
+            return try write.take(key, nil, expecting: expected, with: companions, for: store)
         }
     }
 
@@ -268,14 +274,14 @@ extension ObjectStorage {
             let result = try await store.propose(transaction)
             guard result.succeeded else { return nil }
             return result.revisions.isEmpty ? [result.revision] : result.revisions
-        case .batch: preconditionFailure("no batch is over another one")
+        case .batch, .deferred: preconditionFailure("only the store takes several writes")
         }
     }
 
     /// Whether objects may not grow, as there is too much data.
     var isOverQuota: Bool {
         switch self {
-        case .store(let store): store.writability == .quotaExceeded
+        case .store(let store), .deferred(let store, _): store.writability == .quotaExceeded
         case .batch(let batch): batch.base.isOverQuota
         }
     }
@@ -290,16 +296,17 @@ extension ObjectStorage {
     /// would have written, and the batch is discarded at its end.
     var takesDryRuns: Bool {
         switch self {
-        case .store: false
+        case .store, .deferred: false
         case .batch(let batch): batch.isDryRun
         }
     }
 
-    /// Calls `body` when the writes so far are stored or given up: now, or at the end of a batch.
+    /// Calls `body` when the writes so far are stored or given up: now, at the end of a batch, or after a deferred write.
     func whenSettled(_ body: @escaping @Sendable () -> Void) {
         switch self {
         case .store: body()
         case .batch(let batch): batch.atEnd(body)
+        case .deferred(_, let write): write.whenSettled(body)
         }
     }
 }

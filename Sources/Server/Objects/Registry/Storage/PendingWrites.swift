@@ -11,11 +11,11 @@ import Synchronization
 package final class PendingWrites: Sendable {
     private struct State {
         var transaction: Transaction = Transaction(then: [])
-        /// For each write, the index of its object in the transaction, and its place in the ``WatchHub``.
-        var writes: [(index: Int, place: UInt64?)] = []
+        /// Each with the index of its object in the transaction.
+        var writes: [(index: Int, write: DeferredWrite)] = []
         var keys: Set<[UInt8]> = []
         var valueBytes: Int = 0
-        var hasCachedKind: Bool = false
+        var isFull: Bool = false
         var isRunningAhead: Bool = false
         /// Whether the operation that runs ahead needs the writes.
         var areNeeded: Bool = false
@@ -34,16 +34,25 @@ package final class PendingWrites: Sendable {
 
     package var isEmpty: Bool { state.withLock { $0.writes.isEmpty } }
 
-    /// False if the writes are large, or change a cache, whose reads are not noticed.
-    package var allowsAnother: Bool { state.withLock { !$0.hasCachedKind && $0.valueBytes < Self.valueBytesMax } }
+    package var allowsAnother: Bool { state.withLock { !$0.isFull && $0.valueBytes < Self.valueBytesMax } }
 
-    /// Executes an operation before the writes are stored.
-    ///
-    /// - Returns: Nil if it needs them. It has had no effect then.
-    package func runAhead(_ operation: () async throws(APIError) -> Outcome) async throws(APIError) -> Outcome? {
+    /// Lets no operation follow the current one, which changes a cache. Reads from a cache are not noticed.
+    func markFull() { state.withLock { $0.isFull = true } }
+
+    /// Executes an operation with the result that it has after the writes. They are stored first only if it needs them.
+    package func execute(_ operation: Operation, _ work: () async throws(APIError) -> Outcome) async throws(APIError)
+        -> Outcome
+    {
+        if operation.deferred != nil, let outcome = try await runAhead(work) { return outcome }
+        await flush(self)
+        return try await work()
+    }
+
+    /// Returns nil if the operation needs the writes. It has had no effect then.
+    private func runAhead(_ work: () async throws(APIError) -> Outcome) async throws(APIError) -> Outcome? {
         state.withLock { $0.isRunningAhead = true }
         let result: Result<Outcome, APIError>
-        do throws(APIError) { result = .success(try await operation()) } catch { result = .failure(error) }
+        do throws(APIError) { result = .success(try await work()) } catch { result = .failure(error) }
         let areNeeded: Bool = state.withLock { state in
             state.isRunningAhead = false
             return exchange(&state.areNeeded, with: false)
@@ -72,28 +81,23 @@ package final class PendingWrites: Sendable {
     /// Adds the last write of an operation.
     ///
     /// - Parameter key: Of the object that the write changes.
-    /// - Parameter beginWriting: Returns the object's place in the ``WatchHub``.
-    func add(
-        _ write: Transaction, of key: [UInt8], isCached: Bool, beginWriting: () throws(StoreError) -> UInt64?
-    ) throws(StoreError) {
+    func add(_ deferred: DeferredWrite, as write: Transaction, of key: [UInt8]) throws(StoreError) {
         // All conditions of a transaction are checked before its first change.
         try stop { state in write.compares.contains { $0.range.onlyKey.map(state.keys.contains) ?? true } }
-        let place: UInt64? = try beginWriting()
         state.withLock { state in
             state.isRunningAhead = false
             let own: Int = write.success.firstIndex { $0.changedKey == key } ?? 0
-            state.writes.append((state.transaction.success.count + own, place))
+            state.writes.append((state.transaction.success.count + own, deferred))
             state.transaction.compares += write.compares
             state.transaction.success += write.success
             state.transaction.merges += write.merges
             state.transaction.separatesRevisions = state.writes.count > 1
             state.keys.formUnion(write.success.compactMap(\.changedKey))
             for case .put(_, let value, _) in write.success { state.valueBytes += value.count }
-            state.hasCachedKind = state.hasCachedKind || isCached
         }
     }
 
-    fileprivate func take() -> (Transaction, writes: [(index: Int, place: UInt64?)]) {
+    fileprivate func take() -> (Transaction, writes: [(index: Int, write: DeferredWrite)]) {
         let taken: State = state.withLock { exchange(&$0, with: State()) }
         return (taken.transaction, taken.writes)
     }
@@ -104,7 +108,7 @@ extension Registry {
     package func store(_ pending: PendingWrites) async -> [DeferredWrite.Result] {
         let (transaction, writes) = pending.take()
         guard !writes.isEmpty else { return [] }
-        defer { for case (_, let place?) in writes { hub.endWriting(at: place) } }
+        defer { for (_, write) in writes { write.settle() } }
         do throws(StoreError) {
             guard let revisions = try await storage.commit(transaction) else { return writes.map { _ in .refused } }
             return writes.map { .written(revisions[min($0.index, revisions.count - 1)]) }

@@ -406,15 +406,25 @@ extension WatchHub {
     /// Runs a write of an object that this process has encoded, which then needs no check when the store reports it.
     /// If it needs one at all, that runs on the caller's thread.
     func writing<Result>(
-        _ object: EncodedObject, at key: [UInt8], _ write: () async throws(StoreError) -> Result
+        _ object: EncodedObject, at key: [UInt8], to storage: ObjectStorage,
+        _ write: () async throws(StoreError) -> Result
     ) async throws(StoreError) -> Result {
         let place = try beginWriting(object, at: key)
-        defer { endWriting(at: place) }
+        defer {
+            // A batch keeps none, since its objects may have JSON with a provisional revision.
+            if case .deferred = storage {
+                storage.whenSettled { [self] in endWriting(at: place) }
+            } else {
+                endWriting(at: place)
+            }
+        }
         return try await write()
     }
 
-    /// The first half of ``writing(_:at:_:)``. Returns the place for ``endWriting(at:)``.
-    func beginWriting(_ object: EncodedObject, at key: [UInt8]) throws(StoreError) -> UInt64 {
+    private func endWriting(at place: UInt64) { ownWrites.withLock { $0[place] = nil } }
+
+    /// Returns the object's place among the own writes.
+    private func beginWriting(_ object: EncodedObject, at key: [UInt8]) throws(StoreError) -> UInt64 {
         var object = object
         if !object.isCanonical, !object.isValidCustom {
             let (isCanonical, problem) = Budget.suspended {
@@ -428,13 +438,12 @@ extension WatchHub {
         return place
     }
 
-    func endWriting(at place: UInt64) { ownWrites.withLock { $0[place] = nil } }
-
     /// Runs the removal of an object. If this process has just written it, both events share its JSON.
     func removing(
-        _ object: EncodedObject, at key: [UInt8], _ remove: () async throws(StoreError) -> Revision
+        _ object: EncodedObject, at key: [UInt8], from storage: ObjectStorage,
+        _ remove: () async throws(StoreError) -> Revision
     ) async throws(StoreError) -> Revision {
-        try await object.json == nil ? remove() : writing(object, at: key, remove)
+        try await object.json == nil ? remove() : writing(object, at: key, to: storage, remove)
     }
 
     /// Returns the version that a change writes or removes, if this process has encoded it.
