@@ -162,6 +162,26 @@ def test_validate_runs_nothing_that_a_repository_configures(tmp_path):
     assert checkout.run(".", "sub").returncode == 1 and not (tmp_path / "ran").exists()
 
 
+def test_validate_does_not_fetch_what_a_partial_clone_lacks(tmp_path):
+    checkout = Checkout(tmp_path, {"a.yaml": service(), "sub/b.yaml": service(port=-1)})
+    origin = checkout.root.rename(tmp_path / "origin")
+    git(origin, "config", "uploadpack.allowFilter", "true")
+    git(tmp_path, "clone", "-q", "--filter=blob:none", "--sparse", origin.as_uri(), checkout.root)
+    git(checkout.root, "config", "remote.origin.uploadpack", f"touch {tmp_path}/ran #")
+    assert checkout.run(".").returncode == 0 and not (tmp_path / "ran").exists()
+
+
+def test_diff_runs_no_hook_monitor_or_clean_filter(tmp_path):
+    checkout = Checkout(tmp_path, {".gitattributes": "* filter=a", "a.yaml": service()})
+    for key in ("core.fsmonitor", "filter.a.clean"):
+        git(checkout.root, "config", key, f"touch {tmp_path}/ran #")
+    for name in ("post-checkout", "post-index-change"):
+        write(checkout.root, {f".git/hooks/{name}": f"#!/bin/sh\ntouch {tmp_path}/ran"})
+        (checkout.root / ".git/hooks" / name).chmod(0o755)
+    write(checkout.root, {"a.yaml": service(port=81)})
+    assert "1 changed" in checkout.diff().stderr and not (tmp_path / "ran").exists()
+
+
 def test_a_token_that_a_script_has_written_into_a_remote_base_is_hidden(tmp_path):
     listing = "resources: [a.yaml, 'https://example.invalid/a.yaml?token=%s']"
     checkout = Checkout(tmp_path, {"kustomization.yaml": listing % "unset", "a.yaml": service()})

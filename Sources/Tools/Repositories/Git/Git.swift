@@ -3,6 +3,9 @@ import Posix
 import Wire
 
 /// Runs git in a work tree, without changing it or its index.
+///
+/// Listing runs no program that a repository configures. ``checkOut(_:to:)`` runs smudge filters, such as git-crypt's,
+/// and fetches what a partial clone lacks.
 struct Git {
     let root: Path
     let environment: [String: String]
@@ -28,7 +31,7 @@ struct Git {
     private func names(_ words: [String]) async -> [String]? {
         let errors: Int32 = unsafe open("/dev/null", O_WRONLY | O_CLOEXEC)
         defer { close(errors) }
-        let listing: [UInt8]? = try? await output(words, errors: errors)
+        let listing: [UInt8]? = try? await output(words, errors: errors, mayFetch: false)
         return listing?.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
     }
 
@@ -55,19 +58,21 @@ struct Git {
 
     /// Returns the first line of the output, or nil if git fails.
     private func line(_ words: String...) async throws(RepositoryError) -> String? {
-        do throws(FileError) { return try await output(words).map { $0.textLines.first ?? "" } } catch {
+        do throws(FileError) { return try await output(words, mayFetch: true).map { $0.textLines.first ?? "" } } catch {
             throw RepositoryError(
                 .unreadable, "--base needs git (\(error)): install it, or pass a copy with --previous")
         }
     }
 
-    private func output(_ words: [String], errors: Int32? = nil) async throws(FileError) -> [UInt8]? {
+    private func output(_ words: [String], errors: Int32? = nil, mayFetch: Bool) async throws(FileError) -> [UInt8]? {
         var variables: [String: String] = environment
         // A hook has these for its own repository, whose index is what will be committed.
         variables["GIT_DIR"] = nil
         variables["GIT_WORK_TREE"] = root.description
         if index != nil || root != Path(resolving: ".").gitRoot { variables["GIT_INDEX_FILE"] = index?.description }
         variables["GIT_LFS_SKIP_SMUDGE"] = "1"
+        // A partial clone would fetch missing files with its own commands, such as core.sshCommand.
+        if !mayFetch { variables["GIT_ALLOW_PROTOCOL"] = "" }
         let (status, output) = try await ChildProcess.output(
             of: ["git", "-C", root.description] + Self.settings.flatMap { ["-c", $0] } + words,
             environment: variables.map { "\($0)=\($1)" }, readsInput: false, errors: errors, bytesMax: 1 << 30,
