@@ -215,6 +215,16 @@ def test_damage_is_an_error(message):
         assert message in run(*command.split(), input=as_bytes(DAMAGED[message]), status=status).stderr.decode()
 
 
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32", "utf-32-be"])
+@pytest.mark.parametrize("dump", [yaml.dump, json.dumps])
+def test_text_in_another_encoding_is_an_error(tmp_path, dump, encoding):
+    save(tmp_path, {"a.yaml": dump(NODE).encode(encoding), "b.yaml": dump(pod("a"))})
+    for path in (tmp_path, tmp_path / "a.yaml"):
+        for command, status in (("martlet-wire encode -f", 65), ("martlet scheduler advise --from", 1)):
+            said = run(*command.split(), path, status=status).stderr.decode()
+            assert "a.yaml" in said and "as UTF-8" in said
+
+
 def test_an_archive_cannot_expand_without_limit():
     member = tarfile.TarInfo("zeros.log")
     member.size = 4 << 30

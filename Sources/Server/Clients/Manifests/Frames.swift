@@ -64,7 +64,8 @@ package enum Frames {
             guard length <= bytes.count - offset - 4 else {
                 throw Damage(
                     description: "byte \(offset): neither Kubernetes' protobuf, which "
-                        + "begins with k8s\\0, nor the length of an object that is there")
+                        + "begins with k8s\\0, nor the length of an object that is there"
+                        + " (if the file is text, save it as UTF-8)")
             }
             let frame: Range<Int> = offset + 4..<offset + 4 + length
             places.append(watchEvent(in: bytes, frame) ?? Part(range: frame))

@@ -75,16 +75,14 @@ package struct ObjectFiles {
             guard file.isNamed else { return skipped.add(.foreign) }
             throw InputError("\(file.name) \(format.problem)")
         }
-        // UTF-16 without a byte-order mark and UTF-32 have a zero beside each letter.
-        if start.prefix(4).contains(0), case let text = Documents.utf8(try source.peek(4096)),
-            case let letters = text.filter({ $0 != 0 }), letters.count < text.count * 2 / 3,
-            letters.has("apiVersion", in: letters.indices), !text.has("apiVersion", in: text.indices)
-        {
-            throw InputError("\(file.name) has an unsupported encoding: save it as UTF-8")
+        let isRead: Bool = try file.isNamed || ManifestReader.mayHaveObjects(head: source.peek(Self.headBytes))
+        let isText: Bool =
+            isRead
+            ? !Frames.isBinary(start) : [".yaml", ".yml", ".json"].contains(where: file.name.lowercased().hasSuffix)
+        if isText, Documents.utf8(start).prefix(4).contains(0) {
+            throw InputError("\(file.name) has null bytes: save it as UTF-8")
         }
-        guard try file.isNamed || ManifestReader.mayHaveObjects(head: source.peek(Self.headBytes)),
-            try body(file, source.rest(upTo: bytesMax))
-        else { return skipped.add(.foreign) }
+        guard isRead, try body(file, source.rest(upTo: bytesMax)) else { return skipped.add(.foreign) }
     }
 
     private mutating func unpack(archive source: ByteSource, _ body: (InputFile, [UInt8]) throws -> Bool) throws {
