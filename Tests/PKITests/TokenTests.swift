@@ -52,7 +52,8 @@ struct TokenTests {
             #"{"alg":"none"}"#, #"{"alg":"HS256"}"#, #"{"alg":"RS256"}"#,
             #"{"alg":"ES256","crit":["b64"]}"#,
             #"{"alg":"none","alg":"ES256"}"#, #"{"\u0061lg":"ES256"}"#, "{}", "[]", "",
-            #"{"alg":"ES256"}x"#,
+            #"{"alg":"ES256"}x"#, #"{"alg":"ES256","alg":"ES256"}"#, #"{"alg":"ES256","kid":1}"#,
+            #"{"alg":"ES256","crit":null}"#, #"{"alg":"ES256","x":"\#(String(repeating: "a", count: 16 << 10))"}"#,
         ])
     func algorithms(header: String) throws {
         let key = try PrivateKey.makeP256()

@@ -1,10 +1,13 @@
 import Encodings
+import Wire
 
 /// Signed tokens (RFC 7519 in the compact form of RFC 7515), as used by service accounts.
 public enum JSONWebToken {
     /// Longest token that is parsed: as long as all headers of a request together. An ID token can have hundreds of
     /// groups.
     public static let bytesMax = 1 << 20
+    /// A header is parsed before anybody is authenticated.
+    private static let headerBytesMax: Int = 16 << 10
 
     /// Signs `claims`, a JSON object, without changing its bytes.
     ///
@@ -35,16 +38,27 @@ public enum JSONWebToken {
         else {
             throw .malformed("bad base64")
         }
-        guard let header = flatJSONStrings(headerBytes) else { throw .malformed("bad header") }
-        guard let algorithm = header["alg"] else { throw .malformed("header without alg") }
+        guard let header = Self.header(in: headerBytes) else { throw .malformed("bad header") }
+        guard let algorithm = header["alg"]?.asString else { throw .malformed("header without alg") }
         // RFC 7515, 4.1.11: refuse critical extensions that are not supported.
         guard header["crit"] == nil else { throw .malformed("header with crit") }
         let signed = Array((parts[0] + "." + parts[1]).utf8)
-        for key in keys where header["kid"].map({ $0 == key.id }) ?? true {
+        for key in keys where header["kid"].map({ $0.asString == key.id }) ?? true {
             guard let own = key.key.kind.algorithm, own.rawValue == algorithm else { continue }
             if key.key.verifies(signature, of: signed, by: own) { return claims }
         }
         throw .untrusted
+    }
+
+    /// Returns nil unless the bytes are a JSON object without duplicate keys and without escapes. A header needs
+    /// neither, and different parsers could interpret them differently.
+    private static func header(in bytes: [UInt8]) -> ValueMap? {
+        guard bytes.count <= headerBytesMax, !bytes.contains(UInt8(ascii: "\\")) else { return nil }
+        var repeated: [String] = []
+        let header: Value? = try? bytes.withRawSpan { (span) throws(JSONError) in
+            try Value(json: span, repeated: &repeated)
+        }
+        return repeated.isEmpty ? header?.asMap : nil
     }
 }
 
