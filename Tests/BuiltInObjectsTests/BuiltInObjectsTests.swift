@@ -145,7 +145,7 @@ struct BuiltInObjectsTests {
     @Test("certificates that other members trust are kept beside the own ones")
     func authorities() {
         func pem(_ text: String) -> String {
-            "-----BEGIN CERTIFICATE-----\n\(text)\n-----END CERTIFICATE-----\n"
+            "-----BEGIN CERTIFICATE-----\n\(text)A==\n-----END CERTIFICATE-----\n"
         }
         let mine = BuiltInObject.authenticationConfiguration(
             authorities: pem("A") + pem("B"), frontProxy: pem("P"))

@@ -742,3 +742,22 @@ def test_a_ca_file_may_have_a_byte_order_mark_or_blank_lines(tmp_path, start, ne
         assert plane.start().process.poll() is None
     finally:
         plane.kill()
+
+
+def test_a_serving_certificate_and_its_key_may_have_headers_and_blank_lines(tmp_path):
+    certificate, key = make_authority(tmp_path, "named.test")
+    expected = ssl.PEM_cert_to_DER_cert(certificate.read_text())
+    for path in (certificate, key):
+        path.write_text(path.read_text().replace("\n", "\n\n").replace("\n", "\nA: b\n", 1))
+    plane = ControlPlane(tmp_path, *API_ONLY, f"--tls-sni-cert-key={certificate},{key}:named.test")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    try:
+        with (
+            socket.create_connection(("127.0.0.1", int(plane.start().url.rpartition(":")[2]))) as plain,
+            context.wrap_socket(plain, server_hostname="named.test") as connection,
+        ):
+            assert connection.getpeercert(binary_form=True) == expected
+    finally:
+        plane.kill()

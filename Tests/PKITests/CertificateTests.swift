@@ -141,6 +141,30 @@ struct CertificateTests {
         }
     }
 
+    @Test("A key and an own chain may have blank lines and headers", arguments: ["\n\n", "\nA: b\n\n"])
+    func unusualBlocks(firstLineEnd: String) throws {
+        func changed(_ pem: [UInt8]) -> [UInt8] {
+            let text = String(decoding: pem, as: UTF8.self)
+            let spaced: String = text.replacing("\n", with: "\r\n\n").replacing(
+                "\r\n\n", with: firstLineEnd, maxReplacements: 1)
+            return Array("\u{feff}\(spaced)".utf8)
+        }
+        let authority = try Self.makeCA()
+        let chain: [UInt8] = try changed(authority.certificate.pem())
+        let key: [UInt8] = try changed(authority.key.pem())
+        #expect(try Certificate(leafOf: chain).belongs(to: PrivateKey(pem: key)))
+        #expect(Certificate.skippedLines(in: chain, isChain: true).isEmpty)
+        #expect(try PublicKey.all(pem: key).map { try $0.keyID() } == [authority.key.publicKey.keyID()])
+    }
+
+    @Test("A damaged key is named by its line")
+    func damagedKey() throws {
+        let pem: [UInt8] = try [0x0a] + PrivateKey.makeP256().pem().dropLast(40)
+        #expect(throws: PKIError.unreadable("no PEM private key: the block in line 2 is damaged")) {
+            try PrivateKey(pem: pem)
+        }
+    }
+
     @Test("However a key is cut or glued, it is not published, and takes no certificate along")
     func withoutKeys() throws {
         let authority = try Self.makeCA()

@@ -38,7 +38,7 @@ struct APIListener: Sendable {
         requestTimeout = settings.requestTimeout
         let given = try settings.certificates.read()
         ownCertificate =
-            try given.serving == nil && given.named.isEmpty ? Certificate(pem: tls.certificateChainPEM) : nil
+            try given.serving == nil && given.named.isEmpty ? Certificate(leafOf: tls.certificateChainPEM) : nil
         let port = settings.port == 0 ? Restart.earlierPort ?? 0 : settings.port
         http = try HTTPServer(
             ServerConfiguration(

@@ -45,7 +45,7 @@ struct CertificateCheck {
     /// Aggregated API servers verify this certificate with the CAs of `--requestheader-client-ca-file`.
     static func verify(proxyClient path: String, authorities: String) throws {
         try CertificatePool(Certificate.all(pem: Files.read(authorities))).verify(
-            Certificate.all(pem: Files.read(path)), for: .client, nowSeconds: Int64(Date().timeIntervalSince1970))
+            Certificate.chain(pem: Files.read(path)), for: .client, nowSeconds: Int64(Date().timeIntervalSince1970))
     }
 
     private mutating func otherKubeconfigs(in directory: String) -> [String] {
@@ -88,7 +88,7 @@ struct CertificateCheck {
             }
             return
         }
-        let presented: [Certificate] = try Certificate.all(pem: tls.certificateChainPEM)
+        let presented: [Certificate] = try Certificate.chain(pem: tls.certificateChainPEM)
         let serverProblem: ChainProblem? = try problemOfServer(for: tls, host: config.host)
         if isOfComponent, tls.verifiesServer, let serverProblem {
             // A client without a certificate may reach the server through a proxy that ends TLS.

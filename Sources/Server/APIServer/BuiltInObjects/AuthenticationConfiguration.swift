@@ -1,5 +1,6 @@
 import APIErrors
 import Authentication
+import Encodings
 import Kubernetes
 import Wire
 
@@ -50,11 +51,9 @@ extension BuiltInObject {
     /// Splits a PEM text into different certificates, each with its final newline.
     private static func certificates(_ pem: String) -> [String] {
         var certificates: [String] = []
-        var lines = ""
-        for line in pem.lines where !line.isEmpty {
-            if line.hasPrefix("-----BEGIN") { lines = "" }
-            lines += "\(line)\n"
-            if line.hasPrefix("-----END CERTIFICATE"), !certificates.contains(lines) { certificates.append(lines) }
+        for block in PEMText(Array(pem.utf8), isLenient: true).authorities {
+            let text: String = PEMText.encode(block.bytes, label: "CERTIFICATE")
+            if !certificates.contains(text) { certificates.append(text) }
         }
         return certificates
     }

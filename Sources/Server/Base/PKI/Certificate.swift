@@ -1,4 +1,5 @@
 internal import COpenSSL
+import Encodings
 
 /// An X.509 certificate.
 public struct Certificate: Sendable {
@@ -24,6 +25,12 @@ public struct Certificate: Sendable {
         self = first
     }
 
+    /// Parses the first certificate of a ``chain(pem:)``.
+    public init(leafOf pem: [UInt8]) throws(PKIError) {
+        guard let first = try Self.chain(pem: pem).first else { throw .unreadable("no PEM certificate") }
+        self = first
+    }
+
     init(handle: CertificateHandle) {
         self.handle = handle
     }
@@ -36,7 +43,7 @@ public struct Certificate: Sendable {
 
     /// Returns the certificates in a bundle of servers' CAs. As in Go, damaged ones are skipped.
     package static func readable(inBundle pem: [UInt8]) -> [Certificate] {
-        PEMBlock.certificates(in: pem).found.compactMap { (der: [UInt8]) -> Certificate? in
+        PEMText(pem, isLenient: true).authorities.map(\.bytes).compactMap { (der: [UInt8]) -> Certificate? in
             // OpenSSL ignores bytes after a certificate.
             guard (try? DERElement(parsing: der[...])) != nil else { return nil }
             return try? Certificate(der: der)
@@ -63,15 +70,28 @@ public struct Certificate: Sendable {
         withExtendedLifetime(handle) { unsafe body(handle.raw) }
     }
 
-    /// Parses every certificate of a PEM text, in order. As in Go, a block that is not valid PEM is skipped.
+    /// Parses every certificate of a PEM text, in order. As in Go, a block that is not valid PEM or has headers is
+    /// skipped.
     public static func all(pem: [UInt8]) throws(PKIError) -> [Certificate] {
-        let blocks: [[UInt8]] = PEMBlock.certificates(in: pem).found
-        guard blocks.count <= PEMBlock.countMax else { throw .unreadable("too many PEM blocks") }
-        return try blocks.map { (der) throws(PKIError) in try Certificate(der: der) }
+        try parse(PEMText(pem, isLenient: true).authorities)
     }
 
-    /// Returns the lines in which the blocks begin that ``all(pem:)`` skips.
-    package static func skippedLines(in pem: [UInt8]) -> [Int] { PEMBlock.certificates(in: pem).skippedLines }
+    /// Parses the chain that a server or a client presents. As in Go, its blocks may have headers.
+    public static func chain(pem: [UInt8]) throws(PKIError) -> [Certificate] {
+        try parse(PEMText(pem, isLenient: true).chain)
+    }
+
+    private static func parse(_ blocks: [PEMText.Block]) throws(PKIError) -> [Certificate] {
+        guard blocks.count <= PEMText.blocksMax else { throw .unreadable("too many PEM blocks") }
+        return try blocks.map { (block) throws(PKIError) in try Certificate(der: block.bytes) }
+    }
+
+    /// Returns the lines in which the blocks begin that ``all(pem:)`` or ``chain(pem:)`` skips.
+    package static func skippedLines(in pem: [UInt8], isChain: Bool = false) -> [Int] {
+        let text = PEMText(pem, isLenient: true)
+        let used: Set<Int> = Set((isChain ? text.chain : text.authorities).map(\.line))
+        return (text.blocks + text.damaged).filter { $0.isCertificate && !used.contains($0.line) }.map(\.line).sorted()
+    }
 
     public func der() throws(PKIError) -> [UInt8] {
         try unsafe bytesWritten("certificate") { unsafe i2d_X509_bio($0, handle.raw) }

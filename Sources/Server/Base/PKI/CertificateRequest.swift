@@ -1,4 +1,5 @@
 internal import COpenSSL
+import Encodings
 
 /// A certificate signing request (PKCS #10).
 public struct CertificateRequest: Sendable {
@@ -40,9 +41,9 @@ public struct CertificateRequest: Sendable {
     ///
     /// - Throws: ``PKIError/unreadable(_:)`` if it is not a certificate signing request.
     public init(pem: [UInt8]) throws(PKIError) {
-        guard let block = try PEMBlock.all(in: pem).first, block.label == "CERTIFICATE REQUEST"
+        guard let block = PEMText(pem, isLenient: false).blocks.first, block.label == "CERTIFICATE REQUEST"
         else { throw .unreadable("PEM block type must be CERTIFICATE REQUEST") }
-        let raw = unsafe block.der.withUnsafeBufferPointer { bytes in
+        let raw = unsafe block.bytes.withUnsafeBufferPointer { bytes in
             var start = bytes.baseAddress
             return unsafe d2i_X509_REQ(nil, &start, bytes.count)
         }

@@ -1,4 +1,5 @@
 internal import COpenSSL
+import Encodings
 
 extension Certificate {
     /// Returns why a server cannot use a key with this certificate; nil if it can. Any kind of key is compared.
@@ -6,11 +7,7 @@ extension Certificate {
     /// - Returns: The text of Go's package `crypto/tls`, which Kubernetes shows.
     /// - Throws: ``PKIError/unreadable(_:)`` if there is no private key in the PEM text.
     public func problem(withKey pem: [UInt8]) throws(PKIError) -> String? {
-        guard let bio = unsafe memoryBIO(pem) else { throw .failed(popOpenSSLError()) }
-        defer { unsafe BIO_free(bio) }
-        guard let key = unsafe PEM_read_bio_PrivateKey(bio, nil, { _, _, _, _ in -1 }, nil) else {
-            throw .unreadable("no PEM private key: \(popOpenSSLError())")
-        }
+        let key: OpaquePointer = try unsafe PEMText.firstPrivateKey(in: pem)
         defer {
             unsafe EVP_PKEY_free(key)
             ERR_clear_error()
@@ -31,10 +28,8 @@ extension CertificateRequest {
     ///
     /// - Returns: The text of Go's package `crypto/x509`, which Kubernetes shows.
     public static func signatureProblem(of pem: [UInt8]) -> String? {
-        let blocks: [PEMBlock]
-        do throws(PKIError) { blocks = try PEMBlock.all(in: pem) } catch { return nil }
-        guard let block = blocks.first else { return nil }
-        let raw = unsafe block.der.withUnsafeBufferPointer { bytes in
+        guard let block = PEMText(pem, isLenient: false).blocks.first else { return nil }
+        let raw = unsafe block.bytes.withUnsafeBufferPointer { bytes in
             var start = bytes.baseAddress
             return unsafe d2i_X509_REQ(nil, &start, bytes.count)
         }

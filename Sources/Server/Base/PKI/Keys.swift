@@ -48,16 +48,7 @@ public struct PrivateKey: Sendable {
 
     /// Parses the first private key of a PEM text: PKCS#8, or the older formats for EC and RSA.
     public init(pem: [UInt8]) throws(PKIError) {
-        guard let bio = unsafe memoryBIO(pem) else { throw .failed(popOpenSSLError()) }
-        defer { unsafe BIO_free(bio) }
-        // There is no prompt for a passphrase: an encrypted key is an error.
-        guard let raw = unsafe PEM_read_bio_PrivateKey(bio, nil, { _, _, _, _ in -1 }, nil) else {
-            let reason: String = popOpenSSLError()
-            guard String(decoding: pem, as: UTF8.self).contains("ENCRYPTED") else {
-                throw .unreadable("no PEM private key: \(reason)")
-            }
-            throw .unsupported("the key is encrypted: remove its passphrase with `openssl pkey`")
-        }
+        let raw: OpaquePointer = try unsafe PEMText.firstPrivateKey(in: pem)
         unsafe handle = try KeyHandle(owning: raw)
         // OpenSSL's TLS rejects a certificate with a shorter one.
         guard unsafe kind != .rsa || EVP_PKEY_get_bits(raw) >= 2_048 else {
@@ -112,12 +103,15 @@ public struct PublicKey: Sendable {
     }
 
     /// Parses every key of a PEM text, as for --service-account-key-file: public keys, and the public keys of
-    /// private keys and certificates. Like Kubernetes, it skips keys that cannot verify tokens.
+    /// private keys and certificates. Like Kubernetes, it skips keys that cannot verify tokens, and blocks that are
+    /// not valid PEM.
     ///
     /// - Throws: ``PKIError/unreadable(_:)`` if there is no key, or one is damaged.
     public static func all(pem: [UInt8]) throws(PKIError) -> [PublicKey] {
         var keys: [PublicKey] = []
-        for block in try PEMBlock.all(in: pem) {
+        let blocks: [PEMText.Block] = PEMText(pem, isLenient: true).blocks
+        guard blocks.count <= PEMText.blocksMax else { throw .unreadable("too many PEM blocks") }
+        for block in blocks {
             do throws(PKIError) {
                 if let key = try block.publicKey(), key.kind.algorithm != nil { keys.append(key) }
             } catch {

@@ -6,7 +6,7 @@ extension CertificateFiles.Contents {
     /// that the server publishes. Ignores the time, which the certificate monitor reports.
     func checkIssuer(among published: [Certificate]) throws {
         guard let serving else { return }
-        let chain: [Certificate] = try Certificate.all(pem: serving.certificatePEM)
+        let chain: [Certificate] = try Certificate.chain(pem: serving.certificatePEM)
         do throws(ChainProblem) {
             _ = try CertificatePool(published).verify(chain, for: .server(name: nil), nowSeconds: 0)
         } catch {

@@ -107,7 +107,7 @@ package enum SettingFile {
     ) throws(SettingError) -> (certificatePEM: [UInt8], keyPEM: [UInt8]) {
         var found: (certificate: Certificate?, key: PrivateKey?)
         let certificatePEM = try read(certificate.path, certificate.flag) {
-            (pem) throws(PKIError) in found.certificate = try Certificate(pem: pem)
+            (pem) throws(PKIError) in found.certificate = try Certificate(leafOf: pem)
         }
         let keyPEM = try read(key.path, key.flag) {
             (pem) throws(PKIError) in found.key = try PrivateKey(pem: pem)
@@ -115,7 +115,7 @@ package enum SettingFile {
         guard let own = found.certificate, let ownKey = found.key, own.belongs(to: ownKey) else {
             throw SettingError(key.flag, "is not the key of \(certificate.flag)")
         }
-        warnOfSkippedCertificates(in: certificatePEM, at: certificate.path)
+        warnOfSkippedCertificates(in: certificatePEM, at: certificate.path, isChain: true)
         return (certificatePEM, keyPEM)
     }
 
@@ -138,9 +138,9 @@ package enum SettingFile {
         return certificates
     }
 
-    static func warnOfSkippedCertificates(in pem: [UInt8], at path: String) {
+    static func warnOfSkippedCertificates(in pem: [UInt8], at path: String, isChain: Bool = false) {
         FileWarnings.shared.reset(path)
-        for line in Certificate.skippedLines(in: pem) {
+        for line in Certificate.skippedLines(in: pem, isChain: isChain) {
             FileWarnings.shared.add(
                 "this certificate is skipped, because it is damaged or has headers: repair or remove it", line: line,
                 in: path)

@@ -148,7 +148,7 @@ struct AdminKubeconfig: Sendable {
 
     /// Chooses a name that the serving certificate has. kubeadm's certificate has no loopback address.
     mutating func adapt(to tls: TLSConfiguration) throws(PKIError) {
-        let valid = try names.first(where: Certificate(pem: tls.certificateChainPEM).isValid(forServer:))
+        let valid = try names.first(where: Certificate(leafOf: tls.certificateChainPEM).isValid(forServer:))
         let chosen = valid == names.first ? nil : valid
         if chosen != serverName { endSeconds = nil }
         serverName = chosen

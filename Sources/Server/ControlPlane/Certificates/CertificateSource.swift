@@ -17,9 +17,13 @@ struct CertificateSource: Hashable, Sendable {
     var isAuthority: Bool { use == "ca" || use.hasSuffix("-ca") }
 
     func read() throws -> [Certificate] {
-        guard isKubeconfig else { return try Certificate.all(pem: Files.read(path)) }
+        guard isKubeconfig else { return try certificates(in: Files.read(path)) }
         guard let tls = try Kubeconfig(path: path).tls else { return [] }
-        return try Certificate.all(pem: isAuthority ? tls.serverCAsPEM : tls.certificateChainPEM)
+        return try certificates(in: isAuthority ? tls.serverCAsPEM : tls.certificateChainPEM)
+    }
+
+    private func certificates(in pem: [UInt8]) throws(PKIError) -> [Certificate] {
+        try isAuthority ? Certificate.all(pem: pem) : Certificate.chain(pem: pem)
     }
 
     // MARK: All sources

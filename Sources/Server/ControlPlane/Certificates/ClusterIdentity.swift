@@ -276,7 +276,7 @@ struct ClusterIdentity: Sendable {
         guard Files.exists(path), let tls = try Kubeconfig(path: path).tls,
             !tls.certificateChainPEM.isEmpty
         else { throw unusable }
-        let certificate = try Certificate(pem: tls.certificateChainPEM)
+        let certificate = try Certificate(leafOf: tls.certificateChainPEM)
         guard try certificate.isSigned(by: authorityCertificate),
             certificate.notAfterSeconds > nowSeconds
         else { throw unusable }

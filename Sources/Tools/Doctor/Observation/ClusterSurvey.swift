@@ -105,7 +105,7 @@ package struct ClusterSurvey: Sendable {
         guard let tls = kubeconfig.tls else { return [] }
         // A bundle can have retired CAs. The servers report the one that they use.
         let authority = try Certificate.all(pem: tls.serverCAsPEM).max { $0.notAfterSeconds < $1.notAfterSeconds }
-        let client = try Certificate.all(pem: tls.certificateChainPEM).first
+        let client = try Certificate.chain(pem: tls.certificateChainPEM).first
         return [(authority, true), (client, false)].compactMap { certificate, isCA in
             guard let certificate else { return nil }
             return CertificateDates(

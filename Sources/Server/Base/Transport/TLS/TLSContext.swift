@@ -1,4 +1,5 @@
 internal import COpenSSL
+import Encodings
 import PKI
 
 /// State shared by all TLS connections of a server or a client. Owns its `SSL_CTX *`.
@@ -43,7 +44,7 @@ import PKI
             other.certificateChainPEM = entry.chainPEM
             other.privateKeyPEM = entry.keyPEM
             let certificate: Certificate
-            do throws(PKIError) { certificate = try Certificate(pem: entry.chainPEM) } catch {
+            do throws(PKIError) { certificate = try Certificate(leafOf: entry.chainPEM) } catch {
                 throw .unusableIdentity("\(error)")
             }
             context.named.append((try server(other), entry.names, certificate))
@@ -175,19 +176,16 @@ import PKI
     }
 
     private func useIdentity(chainPEM: [UInt8], keyPEM: [UInt8]) throws(TLSError) {
-        for (index, certificate) in try [Certificate](pem: chainPEM, called: "certificate").enumerated() {
+        let chain = try [Certificate](pem: chainPEM, called: "certificate", isChain: true)
+        for (index, certificate) in chain.enumerated() {
             let isAccepted: Bool = unsafe certificate.withRaw { own in
                 unsafe index == 0 ? SSL_CTX_use_certificate(raw, own) == 1 : martlet_ssl_ctx_add_chain(raw, own) == 1
             }
             guard isAccepted else { throw .unusableIdentity("certificate: \(popOpenSSLError())") }
         }
-        guard let bio = unsafe memoryBIO(keyPEM) else {
-            throw .unusableIdentity("private key: no memory")
-        }
-        defer { unsafe BIO_free(bio) }
-        // There is no prompt for a passphrase: an encrypted key is an error.
-        guard let key = unsafe PEM_read_bio_PrivateKey(bio, nil, { _, _, _, _ in -1 }, nil) else {
-            throw .unusableIdentity("private key: no usable PEM key: \(popOpenSSLError())")
+        let key: OpaquePointer
+        do throws(PKIError) { unsafe key = try PEMText.firstPrivateKey(in: keyPEM) } catch {
+            throw .unusableIdentity("private key: \(error)")
         }
         defer { unsafe EVP_PKEY_free(key) }
         guard unsafe SSL_CTX_use_PrivateKey(raw, key) == 1 else {

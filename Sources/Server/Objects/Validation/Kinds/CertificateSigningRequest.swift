@@ -1,4 +1,5 @@
 import APIErrors
+import Encodings
 internal import Kubernetes
 internal import Wire
 
@@ -70,7 +71,7 @@ enum CertificateRequestRules {
         _ spec: CertificatesV1.CertificateSigningRequestSpec, _ errors: inout ErrorCollector
     ) {
         // Text may precede the block, as `openssl req -text` writes it.
-        if PEMText(spec.request).labels.first != "CERTIFICATE REQUEST" {
+        if PEMText(spec.request, isLenient: false).labels.first != "CERTIFICATE REQUEST" {
             errors.invalid(
                 "request", JSONValue(spec.request.value),
                 "PEM block type must be CERTIFICATE REQUEST")
@@ -124,7 +125,7 @@ enum CertificateRequestRules {
         errors.at("status") { errors in
             conditions(new.status.conditions, &errors)
             if new.status.certificate != old.status.certificate, !new.status.certificate.isEmpty,
-                let problem = PEMText(new.status.certificate).certificateProblem
+                let problem = PEMText(new.status.certificate, isLenient: false).certificateProblem
             {
                 errors.invalid("certificate", "<certificate data>", problem)
             }

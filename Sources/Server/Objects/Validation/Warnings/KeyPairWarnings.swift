@@ -1,4 +1,5 @@
 import APIErrors
+import Encodings
 internal import Kubernetes
 internal import Wire
 
@@ -10,8 +11,8 @@ enum KeyPairWarnings {
     static func secret(_ secret: CoreV1.Secret) -> [Diagnostic] {
         guard secret.type == "kubernetes.io/tls" else { return [] }
         let problem =
-            problem(ofCertificate: PEMText(secret.data["tls.crt"] ?? []).labels)
-            ?? problem(ofKey: PEMText(secret.data["tls.key"] ?? []).labels)
+            problem(ofCertificate: PEMText(secret.data["tls.crt"] ?? [], isLenient: false).labels)
+            ?? problem(ofKey: PEMText(secret.data["tls.key"] ?? [], isLenient: false).labels)
         return problem.map { [Diagnostic(.suspicious, field: "data", text: "tls: \($0)")] } ?? []
     }
 

@@ -9,7 +9,7 @@ struct SecretHooks: KindHooks {
         let secret = CoreV1.Secret(unchecked: object)
         guard secret.type == "kubernetes.io/tls" else { return [] }
         do throws(PKIError) {
-            let certificate = try Certificate(pem: secret.data["tls.crt"] ?? [])
+            let certificate = try Certificate(leafOf: secret.data["tls.crt"] ?? [])
             return try certificate.problem(withKey: secret.data["tls.key"] ?? []).map {
                 [Diagnostic(.suspicious, field: "data", text: "tls: \($0)")]
             } ?? []
