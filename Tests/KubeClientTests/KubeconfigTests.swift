@@ -75,6 +75,7 @@ struct KubeconfigTests {
             ("current-context: here", "", "current-context: not set"),
             ("https://127", "127", "does not begin with https://"),
             (":6443", ":many", "has no port that is a number"),
+            ("https://127", "https://a:hidden@[127", "server: the URL has no valid host"),
             ("token: secret", "token: 12345", "token: not text; put its value between quotes"),
             ("clusters:", "clusters: none\nothers:", "clusters: not a list"),
             ("contexts:", "contexts: [", "yaml: line "),
@@ -195,5 +196,6 @@ struct KubeconfigTests {
         #expect(six.host == "::1" && six.port == 6443 && six.path == "")
         #expect(try ServerURL("https://[::1]").port == 443)
         #expect(try ServerURL("http://api.example.com/").host == "api.example.com")
+        #expect(try ServerURL("HTTPS://a/b/") == ServerURL("https://a:443/b"))
     }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CommandSupport
 import ControlPlane
-import FoundationEssentials
+import Encodings
 import Glibc
 import Posix
 import Transport
@@ -28,7 +28,7 @@ struct EtcdProgram: AsyncParsableCommand {
     mutating func run() async throws {
         let signals = Signals()
         do {
-            let url = try LocalURL(listenClientUrls, flag: "--listen-client-urls")
+            let url = try Self.address(in: listenClientUrls, flag: "--listen-client-urls")
             let server = try HTTPServer(
                 ServerConfiguration(host: url.host, port: url.port, tls: nil, threadCount: 1),
                 handler: Handler(location: StoreLocation(directory: Files.absolute(dataDir), isDurable: !unsafeNoFsync))
@@ -40,6 +40,14 @@ struct EtcdProgram: AsyncParsableCommand {
             await signals.wait()
             await server.shutdown(grace: .seconds(1))
         } catch { throw CommandError.endingServer(error) }
+    }
+
+    /// Returns the address in a URL without TLS.
+    static func address(in text: String, flag: String) throws(SettingError) -> (host: String, port: Int) {
+        guard let url = WebURL(text), url.scheme == "http", let server = url.server(defaultPort: nil) else {
+            throw SettingError(flag, "takes one URL such as http://127.0.0.1:2379, not \"\(text)\"")
+        }
+        return server
     }
 
     private struct Handler: RequestHandler {
@@ -57,18 +65,5 @@ struct EtcdProgram: AsyncParsableCommand {
         private static func json(_ text: String) -> HTTPResponse {
             HTTPResponse(status: 200, headers: ["content-type": "application/json"], body: .bytes(Array(text.utf8)))
         }
-    }
-}
-
-/// The address in a URL without TLS.
-struct LocalURL {
-    let host: String
-    let port: Int
-
-    init(_ text: String, flag: String) throws(SettingError) {
-        guard let url = URL(string: text), url.scheme == "http", let host = url.host, let port = url.port else {
-            throw SettingError(flag, "takes one URL such as http://127.0.0.1:2379, not \"\(text)\"")
-        }
-        (self.host, self.port) = (host.hasPrefix("[") ? String(host.dropFirst().dropLast()) : host, port)
     }
 }

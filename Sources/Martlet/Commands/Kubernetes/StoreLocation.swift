@@ -1,5 +1,6 @@
 import CommandSupport
 import ControlPlane
+import Encodings
 import Transport
 import Wire
 
@@ -25,8 +26,8 @@ struct StoreLocation {
     init?(at text: String) async throws {
         let flag = "--etcd-servers"
         // The program of the same folder has one address without TLS.
-        guard !text.contains(","), text.hasPrefix("http://") else { return nil }
-        let url = try LocalURL(text, flag: flag)
+        guard !text.contains(","), WebURL(text)?.scheme == "http" else { return nil }
+        let url = try EtcdProgram.address(in: text, flag: flag)
         let client = try HTTPClient(HTTPClientConfiguration(host: url.host, port: url.port, tls: nil))
         let answer: Value
         do {

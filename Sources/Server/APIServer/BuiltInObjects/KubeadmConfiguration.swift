@@ -1,3 +1,4 @@
+import Encodings
 import Kubernetes
 import PKI
 import Wire
@@ -75,7 +76,7 @@ struct KubeadmConfiguration: Sendable {
     }
 
     /// Returns `HOST:PORT` of `https://HOST:PORT`.
-    static func authority(of url: String) -> String { String(url.drop { $0 != "/" }.dropFirst(2)) }
+    static func authority(of url: String) -> String { WebURL(lenient: url)?.host ?? "" }
 
     private var clusterConfiguration: String {
         """

@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import Encodings
 import Kubernetes
 import Wire
 
@@ -69,9 +70,9 @@ extension KubeadmConfiguration {
     /// Whether `HOST:PORT` has an IP address of no member, or a DNS name that the serving certificate lacks.
     private func isStale(_ authority: String, checksName: Bool = true) -> Bool {
         guard !([server] + otherServers).contains("https://\(authority)") else { return false }
-        let host = authority[..<(authority.lastIndex(of: ":") ?? authority.endIndex)].filter { !"[]".contains($0) }
-        guard IPAddress(String(host)) == nil else { return true }
-        let name = host.prefix { $0 != "/" }.split(separator: ".").joined(separator: ".")
+        let host: String = WebURL(lenient: "https://\(authority)")?.hostname ?? ""
+        guard IPAddress(host) == nil else { return true }
+        let name = host.split(separator: ".").joined(separator: ".")
         return checksName && !name.isEmpty && !isServerName(name)
     }
 

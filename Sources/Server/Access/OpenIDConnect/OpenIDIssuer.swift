@@ -1,4 +1,5 @@
 import CEL
+import Encodings
 public import PKI
 
 /// A foreign issuer of tokens, and how their claims become a user. The flags `--oidc-...` and an
@@ -73,12 +74,11 @@ struct HTTPSAddress: Hashable, Sendable {
     /// Nil for any other text.
     init?(_ text: String) {
         guard let url = WebURL(text), url.scheme == "https", url.user == nil,
-            let port = UInt16(url.port.isEmpty ? "443" : url.port), port > 0, text.utf8.allSatisfy({ $0 > 0x20 })
+            let server = url.server(defaultPort: 443), server.port > 0, text.utf8.allSatisfy({ $0 > 0x20 })
         else { return nil }
-        var host = url.host.dropLast(url.port.isEmpty ? 0 : url.port.count + 1)
-        if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-        guard !host.isEmpty, !host.hasSuffix(":") else { return nil }
-        (self.host, self.port, authority) = (String(host), Int(port), url.host)
-        target = (url.path.isEmpty ? "/" : url.path) + (url.query.isEmpty ? "" : "?\(url.query)")
+        host = server.host
+        port = server.port
+        authority = url.host
+        target = url.target
     }
 }

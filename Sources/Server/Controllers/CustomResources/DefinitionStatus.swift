@@ -1,5 +1,5 @@
 import APIErrors
-import CEL
+import Encodings
 import Kubernetes
 import Wire
 

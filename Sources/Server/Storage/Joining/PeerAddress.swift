@@ -1,3 +1,5 @@
+import Encodings
+
 /// Where a member listens for other members: `10.0.0.1:6480`, `[::1]:6480`, `n1.example:6480`.
 public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     /// A DNS name or an IP address, without brackets.
@@ -29,10 +31,10 @@ public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// Parses `https://HOST:PORT`, with or without a trailing slash.
     public init?(url: some StringProtocol) {
-        let (url, scheme) = (String(url), "https://")
-        guard url.hasPrefix(scheme) else { return nil }
-        let rest = url.dropFirst(scheme.count)
-        self.init(rest.hasSuffix("/") ? rest.dropLast() : rest)
+        guard let url = WebURL(lenient: String(url)), url.scheme == "https", url.user == nil, url.target == "/",
+            url.fragment.isEmpty
+        else { return nil }
+        self.init(url.host)
     }
 
     /// `HOST:PORT`, in the format that ``init(_:)`` parses.

@@ -1,4 +1,5 @@
 import APIErrors
+import Encodings
 
 /// The name in a path of `proxy`: `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`.
 struct ProxiedName: Equatable {
@@ -55,14 +56,12 @@ struct ProxiedPath: Equatable {
     ///
     /// - Parameter authorities: The server that sent the response, under each name that it knows.
     func location(_ location: String, from authorities: [String]) -> String {
-        var path = location[...]
-        for scheme in ["http://", "https://"] where location.hasPrefix(scheme) {
-            let rest = location.dropFirst(scheme.count)
-            guard authorities.contains(String(rest.prefix { $0 != "/" })) else { return location }
-            path = rest.drop { $0 != "/" }
-            if path.isEmpty { path = "/" }
+        var path: String = location
+        if !location.hasPrefix("/"), let url = WebURL(lenient: location), ["http", "https"].contains(url.scheme) {
+            guard url.user == nil, authorities.contains(url.host) else { return location }
+            path = url.target + (url.fragment.isEmpty ? "" : "#\(url.fragment)")
         }
-        guard path.hasPrefix("/"), !path.hasPrefix("//"), !path.hasPrefix(prefix + "/") else { return String(path) }
+        guard path.hasPrefix("/"), !path.hasPrefix("//"), !path.hasPrefix(prefix + "/") else { return path }
         return prefix + path
     }
 }

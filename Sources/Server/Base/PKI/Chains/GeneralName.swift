@@ -1,3 +1,4 @@
+import Encodings
 internal import Glibc
 
 /// An alternative name or a name constraint, of a kind that Go knows.
@@ -56,38 +57,12 @@ struct GeneralName {
 
     /// Empty for a URI without a host, and nil for a malformed one.
     private var uriHost: Bytes? {
-        guard bytes.allSatisfy({ $0 >= 0x20 && $0 < 0x7f }) else { return nil }
-        var rest: Bytes = bytes
-        if let end = bytes.prefix(while: { !"/?#".utf8.contains($0) }).firstIndex(of: Self.colon) {
-            guard let first = bytes[..<end].first, first >= UInt8(ascii: "A"),
-                bytes[..<end].allSatisfy({ $0.isAlphanumeric(or: "+-.") })
-            else { return nil }
-            rest = bytes[end...].dropFirst()
-        }
-        // Go decodes neither a query nor the opaque part of a URI such as a URN.
-        let isOpaque: Bool = rest.count < bytes.count && rest.first != UInt8(ascii: "/")
-        guard isOpaque || Self.hasValidEscapes(rest.prefix(while: { !"?#".utf8.contains($0) })),
-            Self.hasValidEscapes(rest.drop(while: { $0 != UInt8(ascii: "#") }))
+        guard bytes.allSatisfy({ $0 < 0x80 }), let url = WebURL(String(decoding: bytes, as: UTF8.self)),
+            Self.isDomain(Bytes(url.host.utf8))
         else { return nil }
-        guard rest.starts(with: "//".utf8) else { return [] }
-        var host: Bytes = rest.dropFirst(2).prefix { !"/?#".utf8.contains($0) }
-        if let end = host.lastIndex(of: Self.at) {
-            guard host[..<end].allSatisfy({ $0.isAlphanumeric(or: "-._~!$&'()*+,;=:%@") }) else { return nil }
-            host = host[end...].dropFirst()
-        }
-        guard Self.isDomain(host) else { return nil }
-        if let end = host.lastIndex(of: Self.colon), host[end...].dropFirst().allSatisfy({ $0 >= 0x30 && $0 <= 0x39 }) {
-            host = host[..<end]
-        }
-        if host.first == UInt8(ascii: "["), host.last == UInt8(ascii: "]") {
-            return Self.address(host.dropFirst().dropLast())?.count == 16 ? host : nil
-        }
+        let host = Bytes(url.hostname.utf8)
+        if url.host.hasPrefix("[") { return Self.address(host)?.count == 16 ? host : nil }
         return host.allSatisfy { $0.isAlphanumeric(or: "-._~!$&'()*+,;=") } ? host : nil
-    }
-
-    private static func hasValidEscapes(_ text: Bytes) -> Bool {
-        let escapes: [Bytes] = text.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false)
-        return escapes.dropFirst().allSatisfy { $0.prefix(2).count { "0123456789abcdefABCDEF".utf8.contains($0) } == 2 }
     }
 
     static func isDomain(_ text: Bytes) -> Bool {

@@ -106,29 +106,14 @@ public struct HTTPProxy: Hashable, Sendable {
     /// A proxy of another kind is one with a ``problem``, so that no request goes past it.
     public init?(_ text: String) {
         guard !text.isEmpty else { return nil }
-        var (scheme, rest) = ("http", text[...])
-        if let end = text.firstRange(of: "://") {
-            scheme = text[..<end.lowerBound].lowercased()
-            rest = text[end.upperBound...]
-        }
-        rest = rest.prefix { !"/?#".contains($0) }
-        if let at = rest.lastIndex(of: "@") {
-            let user = rest[..<at].split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-            let password = user.count == 2 ? PercentEncoding.decodedBytes(user[1]).bytes : []
-            let pair = PercentEncoding.decodedBytes(user[0]).bytes + [UInt8(ascii: ":")] + password
-            authorization = "Basic \(Base64.encode(pair))"
-            rest = rest[rest.index(after: at)...]
-        }
-        var port = Substring("80")
-        if let colon = rest.lastIndex(of: ":"), !rest.hasSuffix("]") {
-            port = rest[rest.index(after: colon)...]
-            rest = rest[..<colon]
-        }
-        if rest.hasPrefix("["), rest.hasSuffix("]") { rest = rest.dropFirst().dropLast() }
-        (host, self.port) = (String(rest), Int(UInt16(port) ?? 0))
-        if scheme != "http" {
+        let url = WebURL(lenient: text.contains("://") ? text : "http://\(text)")
+        let server: (host: String, port: Int)? = url?.server(defaultPort: 80)
+        host = server?.host ?? ""
+        port = server?.port ?? 0
+        authorization = url?.basicAuthorization
+        if let scheme = url?.scheme, scheme != "http" {
             problem = "the proxy has the scheme \(scheme), and only http is supported"
-        } else if host.isEmpty || self.port == 0 {
+        } else if port == 0 {
             problem = "the proxy's address is none"
         }
     }

@@ -87,12 +87,11 @@ public struct Kubeconfig: Sendable {
 
     /// Takes `USER:PASSWORD@` out of the server's URL, so that no message shows it. Returns it as an Authorization header.
     static func removeLogin(from cluster: inout KubeconfigEntry) throws(KubeconfigError) -> String? {
-        guard let url = try cluster.text("server"), let start = url.firstRange(of: "://")?.upperBound,
-            let end = url[start...].prefix(while: { $0 != "/" && $0 != "?" && $0 != "#" }).lastIndex(of: "@")
-        else { return nil }
-        cluster.fields["server"] = .string("\(url[..<start])\(url[end...].dropFirst())")
-        let login: String = PercentEncoding.decode(url[start..<end]) + (url[start..<end].contains(":") ? "" : ":")
-        return "Basic \(Base64.encode(Array(login.utf8)))"
+        guard let text = try cluster.text("server"), let url = WebURL(lenient: text), url.user != nil else {
+            return nil
+        }
+        cluster.fields["server"] = .string("\(url.scheme)://\(url.host)\(url.path)")
+        return url.basicAuthorization
     }
 
     private static func tls(

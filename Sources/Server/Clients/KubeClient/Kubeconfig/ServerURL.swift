@@ -1,3 +1,4 @@
+import Encodings
 import Posix
 import Wire
 
@@ -24,32 +25,26 @@ public struct ServerURL: Hashable, Sendable {
     }
 
     public init(_ text: String) throws(KubeconfigError) {
-        let secure = "https://"
-        let plain = "http://"
-        guard text.hasPrefix(secure) || text.hasPrefix(plain) else {
-            throw KubeconfigError("server: \"\(text)\" does not begin with https://")
+        // No message shows a password.
+        let shown: String = text.contains("@") ? "the URL" : "\"\(text)\""
+        let noScheme = KubeconfigError("server: \(shown) does not begin with https://")
+        let noPort = KubeconfigError("server: \(shown) has no port that is a number")
+        let noHost = KubeconfigError("server: \(shown) has no valid host")
+        let url: WebURL
+        do throws(WebURL.Failure) { url = try WebURL(parsingLeniently: text) } catch {
+            switch error.problem {
+            case .missingScheme, .colonInFirstSegment: throw noScheme
+            case .invalidPort: throw noPort
+            default: throw noHost
+            }
         }
-        isSecure = text.hasPrefix(secure)
-        let rest = text.dropFirst(isSecure ? secure.count : plain.count)
-        let authority = rest.prefix { $0 != "/" }
-        guard !authority.contains("@") else {
-            throw KubeconfigError("server: remove the user and password from the URL")
-        }
-        var path = String(rest.dropFirst(authority.count))
-        while path.hasSuffix("/") { path.removeLast() }
-        self.path = path
-        // The last colon precedes the port, unless it is within the brackets of an IPv6 address.
-        let colon = authority.lastIndex(of: ":").flatMap { index in
-            authority[index...].contains("]") ? nil : index
-        }
-        host = authority[..<(colon ?? authority.endIndex)].filter { $0 != "[" && $0 != "]" }
-        guard let colon else {
-            port = isSecure ? 443 : 80
-            return
-        }
-        guard let number = UInt16(authority[authority.index(after: colon)...]) else {
-            throw KubeconfigError("server: \"\(text)\" has no port that is a number")
-        }
-        port = Int(number)
+        isSecure = url.scheme == "https"
+        guard isSecure || url.scheme == "http" else { throw noScheme }
+        guard url.user == nil else { throw KubeconfigError("server: remove the user and password from the URL") }
+        guard !url.hostname.isEmpty else { throw noHost }
+        guard let server = url.server(defaultPort: isSecure ? 443 : 80) else { throw noPort }
+        host = server.host
+        port = server.port
+        path = String(url.path.dropLast { $0 == "/" })
     }
 }

@@ -1,4 +1,3 @@
-internal import CEL
 internal import Kubernetes
 internal import Wire
 
@@ -55,7 +54,7 @@ enum DefinitionConversion {
         _ client: ApiextensionsV1.WebhookClientConfig, _ options: DefinitionOptions, _ errors: inout ErrorCollector
     ) {
         switch (client.url, client.service) {
-        case (let url?, nil): errors.at("webhookClientConfig.url") { check(url: url, &$0) }
+        case (let url?, nil): errors.webhookURL("webhookClientConfig.url", url)
         case (nil, let service?): errors.at("webhookClientConfig.service") { check(service, &$0) }
         default: errors.required("webhookClientConfig", "exactly one of url or service is required")
         }
@@ -63,27 +62,6 @@ enum DefinitionConversion {
             errors.invalid(
                 "webhookClientConfig.caBundle", JSONValue(.bytes(client.caBundle)),
                 "unable to load root certificates: unable to parse bytes as PEM block")
-        }
-    }
-
-    private static func check(url: String, _ errors: inout ErrorCollector) {
-        let form = "; desired format: https://host[/path]"
-        let address: WebURL
-        do throws(WebURL.Failure) { address = try WebURL(parsing: url) } catch {
-            return errors.required(nil, "url must be a valid URL: \(error)\(form)")
-        }
-        if address.scheme != "https" {
-            errors.invalid(nil, address.scheme, "'https' is the only allowed URL scheme\(form)")
-        }
-        if address.host.isEmpty { errors.invalid(nil, "", "host must be specified\(form)") }
-        if let user = address.user {
-            errors.invalid(nil, user, "user information is not permitted in the URL")
-        }
-        if !address.fragment.isEmpty {
-            errors.invalid(nil, address.fragment, "fragments are not permitted in the URL")
-        }
-        if !address.query.isEmpty {
-            errors.invalid(nil, address.query, "query parameters are not permitted in the URL")
         }
     }
 

@@ -1,5 +1,6 @@
 import APIErrors
 internal import CEL
+import Encodings
 internal import Kubernetes
 internal import Wire
 

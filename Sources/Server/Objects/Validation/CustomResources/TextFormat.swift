@@ -1,4 +1,5 @@
 internal import CEL
+import Encodings
 internal import RegularExpressions
 internal import Wire
 

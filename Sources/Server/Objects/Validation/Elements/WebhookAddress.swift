@@ -1,3 +1,4 @@
+import Encodings
 internal import Wire
 
 /// Checks of the addresses of admission and conversion webhooks.
@@ -5,25 +6,15 @@ extension ErrorCollector {
     /// Checks a URL such as `https://host/path`.
     mutating func webhookURL(_ field: String, _ text: String) {
         let form = "; desired format: https://host[/path]"
-        var rest = text[...]
-        var fragment: Substring = ""
-        var query: Substring = ""
-        if let mark = rest.firstIndex(of: "#") { (rest, fragment) = (rest[..<mark], rest[mark...].dropFirst()) }
-        if let mark = rest.firstIndex(of: "?") { (rest, query) = (rest[..<mark], rest[mark...].dropFirst()) }
-        let scheme = rest.firstIndex(of: ":").map { rest[..<$0].lowercased() } ?? ""
-        if scheme != "https" {
-            invalid(field, scheme, "'https' is the only allowed URL scheme\(form)")
+        let url: WebURL
+        do throws(WebURL.Failure) { url = try WebURL(parsing: text) } catch {
+            return required(field, "url must be a valid URL: \(error)\(form)")
         }
-        let afterScheme = rest.firstIndex(of: ":").map { rest[$0...].dropFirst() } ?? rest
-        let authority =
-            afterScheme.hasPrefix("//")
-            ? afterScheme.dropFirst(2).prefix { $0 != "/" } : ""
-        let user = authority.lastIndex(of: "@").map { authority[..<$0] }
-        let host = user.map { authority.dropFirst($0.count + 1) } ?? authority
-        if host.isEmpty { invalid(field, "", "host must be specified\(form)") }
-        if let user { invalid(field, String(user), "user information is not permitted in the URL") }
-        if !fragment.isEmpty { invalid(field, String(fragment), "fragments are not permitted in the URL") }
-        if !query.isEmpty { invalid(field, String(query), "query parameters are not permitted in the URL") }
+        if url.scheme != "https" { invalid(field, url.scheme, "'https' is the only allowed URL scheme\(form)") }
+        if url.host.isEmpty { invalid(field, "", "host must be specified\(form)") }
+        if let user = url.user { invalid(field, user, "user information is not permitted in the URL") }
+        if !url.fragment.isEmpty { invalid(field, url.fragment, "fragments are not permitted in the URL") }
+        if !url.query.isEmpty { invalid(field, url.query, "query parameters are not permitted in the URL") }
     }
 
     /// Checks a service reference. Kubernetes reports a missing namespace at the name, and vice versa.

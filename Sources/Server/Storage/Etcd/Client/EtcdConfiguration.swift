@@ -1,4 +1,4 @@
-import FoundationEssentials
+import Encodings
 public import Transport
 
 /// Where an etcd is, and how it knows the client.
@@ -42,11 +42,12 @@ public struct EtcdEndpoint: Equatable, Sendable, CustomStringConvertible {
             socketPath = path
             return
         }
-        guard let url = URL(string: text), let host = url.host, !host.isEmpty,
-            ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
+        guard let url = WebURL(lenient: text), ["http", "https"].contains(url.scheme), url.target == "/",
+            let server = url.server(defaultPort: 2379)
         else { return nil }
-        self.host = host.hasPrefix("[") ? String(host.dropFirst().dropLast()) : host
-        (port, isSecure) = (url.port ?? 2379, url.scheme == "https")
+        host = server.host
+        port = server.port
+        isSecure = url.scheme == "https"
     }
 
     public var description: String {

@@ -1,3 +1,4 @@
+import Encodings
 import Kubernetes
 import Wire
 
@@ -51,7 +52,8 @@ extension Webhook.Place {
     /// The same for all webhooks at one port of a service or host.
     var server: String {
         switch self {
-        case .url(let text): WebhookURL(text).map { "\($0.host.lowercased()):\($0.port)" } ?? text
+        case .url(let text):
+            WebURL(lenient: text)?.server(defaultPort: 443).map { "\($0.host.lowercased()):\($0.port)" } ?? text
         case .service(let namespace, let name, let port, _): "\(name).\(namespace).svc:\(port)"
         case .none: "a webhook without an address"
         }

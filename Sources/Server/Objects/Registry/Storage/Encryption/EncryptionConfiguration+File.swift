@@ -234,17 +234,16 @@ extension EncryptionConfiguration {
     /// Returns the path in `unix:///run/kms.sock`, or what is wrong with it.
     private static func socketPath(_ endpoint: String) -> (path: String, problem: String?) {
         guard !endpoint.isEmpty else { return ("", "endpoint is a mandatory field for a kms") }
-        let parts = endpoint.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-        guard parts.count == 2, parts[0] == "unix" else {
-            let scheme = parts.count == 2 ? String(parts[0]) : ""
+        let url = WebURL(lenient: endpoint)
+        if let scheme = url?.scheme, scheme != "unix" {
             return ("", "unsupported scheme \(scheme.quoted) for KMS provider, only unix is supported")
         }
         // An authority before the path has no meaning.
-        let path = parts[1].hasPrefix("//") ? parts[1].dropFirst(2).drop { $0 != "/" } : parts[1]
+        let path: String = url?.path ?? ""
         guard path.hasPrefix("/"), !path.hasPrefix("/@") else {
             return ("", "it must have the path of a socket, as unix:///run/kms.sock")
         }
-        return (PercentEncoding.decode(path), nil)
+        return (PercentEncoding.decode(path[...]), nil)
     }
 }
 
