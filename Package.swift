@@ -108,6 +108,12 @@ func systemLibrary(_ name: String, pkgConfig: String, apt: String) -> Target {
     .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.apt([apt])])
 }
 
+/// A module in C++ that wraps a library. It does not ask pkg-config, because SwiftPM repeats the flags of Abseil, which
+/// newer versions of RE2 use, until the linker's command is too long. A static library must precede libstdc++.
+func cxxModule(_ name: String, library: String) -> Target {
+    .target(name: name, linkerSettings: [.linkedLibrary(library), .linkedLibrary("stdc++")])
+}
+
 /// A strategy that ships: the C table that it exports, and its Swift.
 func strategy(_ name: String, uses: String) -> [Target] {
     let library = module(name, uses: "C\(name)Table \(uses)", embedded)
@@ -162,7 +168,7 @@ targets += group(
         module("VolumeMatching", uses: "Saturating"),
         module("Wire", uses: "CSchema CYAML Encodings Saturating"),
         module("KubernetesViews", uses: "Wire", unoptimized),
-        module("Kubernetes", uses: "KubernetesViews VolumeMatching Wire"),
+        module("Kubernetes", uses: "Encodings KubernetesViews VolumeMatching Wire"),
         module("APIErrors", uses: "Kubernetes Wire"),
         module("SetupNodes", uses: "Kubernetes Wire"),
     ])
@@ -191,6 +197,7 @@ targets += group(
         systemLibrary("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
         systemLibrary("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
         systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
+        cxxModule("CRE2", library: "re2"),
         cModule("CFastGzip"),
         cModule("CSignalStacks"),
         cModule("CCommit", headers: "."),
@@ -201,7 +208,7 @@ targets += group(
         module("Caching", uses: "Wire"),
         module("Monitoring"),
         module("PKI", uses: "COpenSSL CSodium Encodings Wire"),
-        module("RegularExpressions", uses: "Wire"),
+        module("RegularExpressions", uses: "Caching CRE2 Saturating Wire"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
         module("SPDY"),
         module("Crashes", uses: "Encodings", onCallersExecutor + faultInjection),
@@ -266,7 +273,7 @@ targets += group(
 targets += group(
     "Sources/Server/Storage",
     [
-        module("Etcd", uses: "GRPC Kubernetes PKI Transport Wire"),
+        module("Etcd", uses: "Encodings GRPC Kubernetes PKI Transport Wire"),
         module("EtcdStorage", uses: "DequeModule Etcd Kubernetes Store StoreCore Timeouts Wire"),
         module("Joining", uses: "Encodings PKI"),
         module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Transport"),
@@ -281,7 +288,7 @@ targets += group(
         module("Discovery", uses: "BuildInfo Encodings Kubernetes PKI Wire"),
         module("PodSecurity", uses: "APIErrors Kubernetes Wire"),
         module("Tables", uses: "APIErrors Kubernetes Wire"),
-        module("Validation", uses: "APIErrors Caching CEL Kubernetes RegularExpressions Wire"),
+        module("Validation", uses: "APIErrors CEL Encodings Kubernetes RegularExpressions Wire"),
         module(
             "Registry",
             uses: """
@@ -595,7 +602,7 @@ targets += group(
         tests("PodSecurity", uses: "CaseFiles Kubernetes PodSecurity Wire", data: ["Cases"]),
         tests("Posix", uses: "Posix TemporaryFiles"),
         tests("Raft", uses: "CaseFiles Raft RaftChecks SeededRandomness", data: ["Cases"]),
-        tests("RegularExpressions", uses: "RegularExpressions"),
+        tests("RegularExpressions", uses: "RegularExpressions Wire"),
         tests("Replica", uses: "Raft Replica StoreCore"),
         tests(
             "Repositories",
@@ -709,5 +716,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
     ],
     targets: targets,
-    cLanguageStandard: .c11
+    cLanguageStandard: .c11,
+    cxxLanguageStandard: .cxx17
 )

@@ -43,6 +43,7 @@ LIBRARIES = [
     Entry("zlib", "Zlib", "libz.a"),
     Entry("libyaml", "MIT", "libyaml.a"),
     Entry("protobuf-c", "BSD-2-Clause", "libprotobuf-c.a"),
+    Entry("re2", "BSD-3-Clause AND dtoa", "libre2.a"),
     Entry("libstdc++", "GPL-3.0-or-later WITH GCC-exception-3.1", "libstdc++.a"),
 ]
 #: From Debian's packages too, but the compiler adds them. The rest of glibc is linked dynamically.
@@ -92,10 +93,11 @@ def static_archives() -> list[pathlib.Path]:
     names = [name for entry in LIBRARIES for name in entry.inputs.split()]
     if not pathlib.Path("/etc/debian_version").exists():
         sys.exit("a static link takes its license texts from Debian's or Ubuntu's packages")
-    flags = subprocess.run(["pkg-config", "--static", "--libs-only-l", "openssl"], capture_output=True, text=True)
+    words = ["pkg-config", "--static", "--libs-only-l", "openssl", "re2"]
+    flags = subprocess.run(words, capture_output=True, text=True)
     needed = {f"lib{flag[2:]}.a" for flag in flags.stdout.split()} - {"libdl.a", "libpthread.a"}
     if flags.returncode or needed - {*names}:
-        sys.exit(f"the link list lacks what this system's OpenSSL needs: {' '.join(sorted(needed - {*names}))}")
+        sys.exit(f"the link list lacks what this system's OpenSSL and RE2 need: {' '.join(sorted(needed - {*names}))}")
     try:
         return [archive_path(name) for name in names]
     except FileNotFoundError as error:

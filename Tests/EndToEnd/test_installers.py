@@ -312,14 +312,14 @@ def test_the_check_names_patterns_and_expressions_that_do_not_compile(tmp_path, 
     found, text = findings("--etcd", etcd.urls)
     assert not found and "ponds" not in text and " names" not in text
 
-    # Kubernetes knows the script Yi.
+    # Kubernetes knows the category Cn.
     for key in (
         "apiextensions.k8s.io/customresourcedefinitions/ponds.example.com",
         "validatingadmissionpolicies/names",
         "mutatingwebhookconfigurations/names",
     ):
         stored = base64.b64decode(etcd.get(f"/registry/{key}")[0]["value"])
-        etcd.put(f"/registry/{key}", stored.replace(b"p{Lu}", b"p{Yi}"))
+        etcd.put(f"/registry/{key}", stored.replace(b"p{Lu}", b"p{Cn}"))
     assert findings("--etcd", etcd.urls)[0] == {
         ("fails", "CustomResourceDefinition ponds.example.com"),
         ("fails", "ValidatingAdmissionPolicy names"),

@@ -53,7 +53,8 @@ def test_every_component_has_its_notice(notices, bill):
         assert len(sections[f"{name} {component['version']}"]) > 80
         for bundled in component.get("components", []):
             assert bundled["copyright"] in sections[f"{bundled['name']}, in {name}"]
-    for text in ("Copyright The Kubernetes Authors", "Tatsuhiro Tsujikawa", "Frank Denis", "The SwiftNIO Project"):
+    for text in ("Copyright The Kubernetes Authors", "Tatsuhiro Tsujikawa", "Frank Denis", "The SwiftNIO Project",
+                 "The RE2 Authors"):
         assert text in notices
     assert (ROOT / "LICENSE").read_text().strip("\n") in sections["Apache-2.0"]
     assert "Permission is hereby granted" in sections["uSHET, in swift-nio"]

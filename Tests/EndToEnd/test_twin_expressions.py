@@ -51,7 +51,6 @@ EXPRESSIONS = [
 DIFFERENT = {
     "double('1_0')",
     "{'a': 1, 'a': 2}",
-    r"'α'.matches('\\p{Greek}')",
 }
 #: Kubernetes accepts these functions from v1.35 on.
 NEWER = {text for text in EXPRESSIONS if re.search(r"\]\.(slice|flatten|distinct|sort|reverse)|lists\.range", text)}

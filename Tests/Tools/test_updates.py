@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LIBRARIES = ["openssl", "nghttp2", "libsodium", "zlib", "libyaml", "protobuf-c", "libstdc++"]
+LIBRARIES = ["openssl", "nghttp2", "libsodium", "zlib", "libyaml", "protobuf-c", "re2", "libstdc++"]
 LINKED = "3.0.9-1~deb12u2"
 
 

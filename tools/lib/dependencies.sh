@@ -11,6 +11,7 @@ probe_of() { # package
     case $1 in
     libcurl4-openssl-dev) probe=(library libcurl) ;;
     libprotobuf-dev) probe=(library protobuf) ;;
+    libre2-dev) probe=(library re2) ;;
     libssl-dev) probe=(library openssl) ;;
     libyaml-dev) probe=(library yaml-0.1) ;;
     zlib1g-dev) probe=(library zlib) ;;
@@ -101,7 +102,7 @@ need_swift() {
     [[ $version =~ Swift\ version\ (6\.[3-9]|[7-9]) ]] || fail "Swift 6.3 or newer is needed; this is: ${version%%$'\n'*}"
 }
 
-build_libraries=(libprotobuf-c-dev libyaml-dev libssl-dev zlib1g-dev libnghttp2-dev libsodium-dev)
+build_libraries=(libprotobuf-c-dev libyaml-dev libssl-dev zlib1g-dev libnghttp2-dev libsodium-dev libre2-dev)
 lint_packages=(git shellcheck nodejs node-typescript python3 python3-venv)
 
 # Checks Swift, the C libraries and the caller's packages together, so that one run names all that is missing.

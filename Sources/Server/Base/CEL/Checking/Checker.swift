@@ -158,7 +158,7 @@ struct Checker {
         _ function: Function, _ arguments: [Expression], _ given: [CELType], isMember: Bool, _ expression: Expression
     ) -> CELType {
         expression.set(function: function)
-        checkLiteral(function.name, arguments, of: expression)
+        checkLiteral(function.name, arguments)
         if function.name == "_&&_" || function.name == "_||_" { return logical(arguments, given) }
         guard Budget.spend(steps: 2 * function.overloads.count) else { return .error }
         var result: CELType?
@@ -204,11 +204,11 @@ struct Checker {
     }
 
     /// Validates the format of literals that are arguments of certain functions.
-    private mutating func checkLiteral(_ name: String, _ arguments: [Expression], of call: Expression) {
+    private mutating func checkLiteral(_ name: String, _ arguments: [Expression]) {
         guard let argument = arguments.last, case .literal(let value) = argument.kind else { return }
         let isWrong =
             switch (name, value) {
-            case ("matches", .string(let text)): Self.compile(text, for: call) != nil
+            case ("matches", .string(let text)): (try? RegularExpression(text)) == nil
             case ("duration", .string(let text)): (try? GoDuration(parsing: text)) == nil
             case ("timestamp", .string(let text)): (try? Timestamp(parsing: text)) == nil
             case ("timestamp", .int(let seconds)): (try? Library.valid(ZonedTime(Timestamp(seconds: seconds)))) == nil
@@ -222,14 +222,7 @@ struct Checker {
         guard case .call(let name, _?, let arguments) = expression.kind, name == "find" || name == "findAll",
             case .literal(.string(let pattern))? = arguments.first?.kind
         else { return nil }
-        return compile(pattern, for: expression)
-    }
-
-    /// Gives a call its compiled literal pattern, or returns why that is invalid.
-    private static func compile(_ text: String, for call: Expression) -> String? {
-        let pattern: RegularExpression
-        do throws(RegularExpressionError) { pattern = try RegularExpression(text) } catch { return "\(error)" }
-        if let function = call.function { call.set(function: Library.function(function, searchingFor: pattern)) }
+        do throws(RegularExpressionError) { _ = try RegularExpression(pattern) } catch { return "\(error)" }
         return nil
     }
 

@@ -77,14 +77,6 @@ extension Library {
 
     // MARK: Regular expressions
 
-    /// Returns `matches`, `find` or `findAll` for a call with a literal pattern, which is then compiled only once.
-    static func function(_ function: Function, searchingFor pattern: RegularExpression) -> Function {
-        guard pattern.isSmall else { return function }
-        return Function(name: function.name, overloads: function.overloads) { (a) throws(EvaluationError) in
-            try search(function.name, for: pattern, a)
-        }
-    }
-
     private static func search(
         _ name: String, for pattern: RegularExpression, _ a: [CELValue]
     ) throws(EvaluationError) -> CELValue {

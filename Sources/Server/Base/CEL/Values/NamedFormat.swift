@@ -56,9 +56,7 @@ public struct NamedFormat: Sendable {
     ]
 
     private static func matching(_ name: String, _ pattern: String, _ problem: String) -> NamedFormat {
-        guard let expression = try? RegularExpression(pattern) else {
-            preconditionFailure("\(pattern) is no regular expression")
-        }
+        let expression = RegularExpression(constant: pattern)
         return NamedFormat(
             name: name, problems: { expression.matches($0) ? [] : [problem] },
             patternSize: pattern.utf8.count)

@@ -1,7 +1,5 @@
 import APIErrors
-internal import Caching
 internal import RegularExpressions
-internal import Synchronization
 internal import Wire
 
 /// Validates a value against a schema, with the messages of kube-openapi.
@@ -140,7 +138,8 @@ struct SchemaCheck {
             report.tooLong(countMax)
         case .minLength(let countMin) where text.unicodeScalars.count < countMin:
             report.invalid(text, "should be at least \(countMin) chars long")
-        case .pattern(let pattern) where !SchemaPatterns.matches(text, pattern):
+        // Validation refuses definitions with invalid patterns.
+        case .pattern(let pattern) where (try? RegularExpression(pattern))?.matches(text) != true:
             report.invalid(text, "should match '\(pattern)'")
         case .format(let format):
             if !TextFormat.isKept(format, text) { report.wrongType(text, format) }
@@ -277,17 +276,4 @@ struct SchemaCheck {
 final class SchemaDerivatives: Sendable {
     let rules = CompiledRules()
     let outcomes = RuleOutcomes()
-}
-
-/// The regular expressions of all schemas, each compiled on first use.
-enum SchemaPatterns {
-    private static let known: Mutex<BoundedCache<TextKey, RegularExpression>> = Mutex(BoundedCache(bytesMax: 32 << 20))
-
-    static func matches(_ text: String, _ pattern: String) -> Bool {
-        if let expression = known.withLock({ $0.value(for: TextKey(pattern)) }) { return expression.matches(text) }
-        // Validation refuses definitions with invalid patterns.
-        guard let expression = try? RegularExpression(pattern) else { return false }
-        known.withLock { $0.insert(expression, for: TextKey(pattern), bytes: expression.byteCount) }
-        return expression.matches(text)
-    }
 }

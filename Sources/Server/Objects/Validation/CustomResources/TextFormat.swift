@@ -51,9 +51,7 @@ enum TextFormat {
 
     /// - Parameter pattern: A constant of this file.
     private static func matching(_ pattern: String, bytesMax: Int = .max) -> @Sendable (String) -> Bool {
-        guard let expression = try? RegularExpression(pattern) else {
-            preconditionFailure("\(pattern) is no regular expression")
-        }
+        let expression = RegularExpression(constant: pattern)
         return { $0.utf8.count <= bytesMax && expression.matches($0) }
     }
 
