@@ -127,7 +127,8 @@ def test_an_atomic_apply_whose_response_is_lost_brings_back_no_deleted_object(se
         cuts.append(number)
         return True
 
-    done = run_through_balancer(server, tmp_path, [secret("finished"), same], "apply", "--atomic", is_cut=delete_and_cut)
+    objects = [secret("finished"), same]
+    done = run_through_balancer(server, tmp_path, objects, "apply", "--atomic", is_cut=delete_and_cut)
     assert cuts and (done.returncode, done.stdout) == (0, "secret/finished created\nsecret/same unchanged\n"), done
     assert ask(connect(server), "GET", f"{secrets}/finished")[0] == 404
 

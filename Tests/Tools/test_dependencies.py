@@ -74,7 +74,8 @@ def test_the_mirror_of_another_distribution_is_not_asked_for_debians_suites(mach
     assert machine.run(f"MARTLET_DEBIAN_MIRROR=file:/debian; {script}") == (0, "file:/debian\n")
 
 
-@pytest.mark.parametrize("changed", ["proto/martlet/schema.proto", "packaging/go/v1/a.go", "Sources/Tools/Console/Page/a.js"])
+@pytest.mark.parametrize(
+    "changed", ["proto/martlet/schema.proto", "packaging/go/v1/a.go", "Sources/Tools/Console/Page/a.js"])
 def test_generated_files_are_checked_without_generators(machine, tmp_path, changed):
     generated = [path.relative_to(ROOT) for path in ROOT.glob("Sources/**/Generated")]
     for directory in ["proto", "packaging/go", "Sources/Tools/Console/Page", *generated]:
