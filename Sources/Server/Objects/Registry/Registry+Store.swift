@@ -78,7 +78,7 @@ extension Registry {
             }
             let tried: [Revision] = containers.map(\.revision)
             if current == nil { containers = try await self.containers(ofNew: name, admittedTo: namespace, operation) }
-            // A leader of an earlier version refuses the write after any change of a container.
+            // etcd refuses the write after any change of a container.
             let end: ContinuousClock.Instant = deadline ?? ContinuousClock.now + Self.changeDurationMax
             deadline = end
             if tried == containers.map(\.revision) || ContinuousClock.now > end { retriesLeft -= 1 }
