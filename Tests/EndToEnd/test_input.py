@@ -1,7 +1,6 @@
 """One table of inputs for every command with -f or --from, and what the reader skips and rejects."""
 
 import gzip
-import io
 import json
 import os
 import re
@@ -11,6 +10,7 @@ import tarfile
 import pytest
 import yaml
 
+from input_files import as_bytes, encoded, run, save, tar
 from kubectl import kubectl_program
 from plane import BIN
 
@@ -32,12 +32,6 @@ OTHERS = {
 }
 
 
-def run(*words, status=0, **options):
-    done = subprocess.run([BIN / words[0], *words[1:]], capture_output=True, timeout=300, **options)
-    assert done.returncode == status, done.stdout + done.stderr
-    return done
-
-
 def pod(name):
     spec = {"containers": [{"name": "c", "image": "i", "ports": [{"containerPort": 8080}]}], "nodeName": "n1"}
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "default"}, "spec": spec}
@@ -51,41 +45,10 @@ def untyped(item, **metadata):
     return {"metadata": {**item["metadata"], "uid": item["metadata"]["name"], **metadata}, "spec": item["spec"]}
 
 
-def encoded(document):
-    return run("martlet-wire", "encode", "--validate=warn", input=json.dumps(document).encode()).stdout
-
-
-def as_bytes(content):
-    return content.encode() if isinstance(content, str) else content
-
-
-def tar(files, mode="w:gz", **options):
-    stream = io.BytesIO()
-    with tarfile.open(fileobj=stream, mode=mode, **options) as archive:
-        for name, content in files.items():
-            member = tarfile.TarInfo(name)
-            member.size = len(as_bytes(content))
-            archive.addfile(member, io.BytesIO(as_bytes(content)))
-    return stream.getvalue()
-
-
 def as_v7(archive):
     """Removes everything after the link's name from the first header."""
     header = archive[:148] + b" " * 8 + archive[156:257].ljust(356, b"\0")
     return header[:148] + b"%06o\0 " % sum(header) + header[156:] + archive[512:]
-
-
-def save(path, content):
-    """A dictionary is a directory, and a tuple a link."""
-    path.parent.mkdir(parents=True, exist_ok=True)
-    if isinstance(content, dict):
-        for name, inner in content.items():
-            save(path / name, inner)
-    elif isinstance(content, tuple):
-        path.symlink_to(*content)
-    else:
-        path.write_bytes(as_bytes(content))
-    return path
 
 
 LOGS = '==== START logs for container c ====\n{"kind": [\n==== END logs for container c ====\n'

@@ -9,8 +9,8 @@ import threading
 import pytest
 import yaml
 
+from input_files import encoded, run, save, tar
 from kubectl import Kubectl
-from test_input import encoded, run, save, tar
 
 WRITERS = ["apply", "submit", "encode"]
 
