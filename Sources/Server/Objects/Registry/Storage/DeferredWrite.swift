@@ -6,9 +6,9 @@ import Wire
 
 /// The last write of an operation, which the operation leaves to its caller instead of waiting for the store.
 ///
-/// The operation writes to ``ObjectStorage/deferred(_:_:)``, continues as if the write had succeeded at a provisional revision, and so frees its task and its decoded
-/// objects for the next operation. The caller stores many such writes at once, each as a transaction of its own, and
-/// reports no outcome before that.
+/// The operation writes to ``ObjectStorage/deferred(_:_:)``, and continues as if the write had succeeded at a provisional
+/// revision. That frees its task and its decoded objects for the next operation. The caller stores many such writes at
+/// once, each as a transaction of its own, and reports no outcome before that.
 package final class DeferredWrite: Sendable {
     package enum Result: Sendable {
         case written(Revision)
