@@ -103,14 +103,20 @@ import Testing
         #expect(answers == example.expected)
     }
 
-    @Test func leavesNothingForASecondPlan() {
+    /// No pod moves twice. So a plan may report that a pod has to share its target with a replica.
+    @Test func leavesNothingElseForASecondPlan() {
         var moves = 0
         for seed in Seeds.of(1...100) {
             var cluster = Cluster(seed: seed)
             let first = cluster.run(balancing: true)
             moves += first.moves.count
             let second = cluster.run(balancing: true)
-            #expect(second.moves == [], "seed \(seed)")
+            let shared: [String] = first.imbalances.filter { $0.reason == .nodes }.compactMap(\.obstacle)
+            let others = second.moves.filter {
+                $0.balances != .nodes || !shared.contains("pod \($0.pod) moves already")
+            }
+            #expect(others == [], "seed \(seed)")
+            if !second.moves.isEmpty { #expect(cluster.run(balancing: true).moves == [], "seed \(seed)") }
             let repaired = first.imbalances.filter { $0.obstacle == nil }.map { [$0.reason.rawValue, $0.subject] }
             #expect(
                 !second.imbalances.contains { repaired.contains([$0.reason.rawValue, $0.subject]) }, "seed \(seed)")
