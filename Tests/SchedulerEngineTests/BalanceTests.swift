@@ -182,7 +182,8 @@ import Testing
 
     /// Separating replicas takes no node that packing has freed, so each further packing lowers the nodes in use.
     @Test func andPackingComeToRestIfReplicasShareNodes() {
-        for seed in Seeds.of(1...100) {
+        // With seed 60, a pod gets its target only after another pod of its workload has left that.
+        for seed in Seeds.of(1...100, short: Array(1...9) + [60]) {
             var cluster = Cluster(seed: seed)
             let plans: [ConsolidationPlan] = (0..<10).map { cluster.run(balancing: $0 % 2 == 0, seconds: 7200) }
             #expect(plans.dropFirst().flatMap(\.openedNodes) == [], "seed \(seed)")

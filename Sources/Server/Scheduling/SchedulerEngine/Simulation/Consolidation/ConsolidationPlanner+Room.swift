@@ -71,12 +71,27 @@ extension ConsolidationPlanner {
             }
         }
         options.sort { ($0.pods.count, $0.node) < ($1.pods.count, $1.node) }
+        let before: [Int] = movesNeeded(with: pod, on: source)
         for (node, pods) in options.prefix(Self.attemptsMax) {
             let start: Int = trial.steps.count
-            if moveAway(pods, except: [node, source]), isFeasible(node, for: pod) { return node }
+            // The guests' moves do not count the lifted pod, so only all moves together show its workload's spread.
+            if moveAway(pods, except: [node, source]), isFeasible(node, for: pod),
+                zip(movesNeeded(with: pod, on: node), before).allSatisfy(<=)
+            {
+                return node
+            }
             trial.undo(to: start, in: &engine)
         }
         return nil
+    }
+
+    /// The moves that each binding goal of a lifted pod would need if the pod were on a node.
+    private mutating func movesNeeded(with pod: PodEntry, on node: Int) -> [Int] {
+        let keepsSoftGoals: Bool = !limits.options.allows(.softRules)
+        return spreadGoals.goals(of: pod.podClass, in: &engine).filter { $0.isRequired || keepsSoftGoals }.map { goal in
+            var additions: SpreadGoal.Additions = goal.additions(in: &engine)
+            return additions.movesNeeded(withPodOn: node)
+        }
     }
 
     /// The pods without which another fits on their node, largest first; nil if it does not even fit without all.
