@@ -93,7 +93,7 @@ public struct MartletNodes: AsyncParsableCommand {
         }
         let shared: HTTPAPIClient
         do {
-            shared = try await HTTPAPIClient(cluster.load(), userAgent: Self.userAgent)
+            shared = try await HTTPAPIClient(ofCommandWith: cluster.load(), userAgent: Self.userAgent)
         } catch {
             throw ValidationError(error is KubeconfigError ? "\(error)" : "--kubeconfig: \(error)")
         }
