@@ -27,6 +27,21 @@ asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), 
                            kubernetes=None, on_etcd=False, production=True, rounds=1, jobs=20)
 print(json.dumps(bulk.measure(asked)["rounds"]))
 """
+JOBS_ROUND = """
+import argparse, json, pathlib, sys
+import jobs
+asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), members=int(sys.argv[3]), loads=[],
+                           production=sys.argv[3] != "1", kubernetes=None, on_etcd=False, rounds=1, jobs=20, nodes=3,
+                           seed=1)
+print(json.dumps(jobs.measure(asked)))
+"""
+COMMANDS_ROUND = """
+import argparse, json, pathlib, sys
+import commands
+asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), kubectl=sys.argv[3], members=1,
+                           kubernetes=None, on_etcd=False, rounds=1, scale=1, seed=1)
+print(json.dumps(commands.measure(asked)))
+"""
 
 
 def python(*arguments):
@@ -72,6 +87,21 @@ def test_each_client_of_the_bulk_benchmark_writes_its_jobs(tmp_path):
     rounds = python("-c", BULK_ROUND, (BIN / "martlet").absolute(), tmp_path, fetch("go") / "usr")
     assert {row: len(columns) for row, columns in rounds.items()} == {
         "create": 3, "similar": 2, "patch": 3, "delete": 3, "read": 2, "python": 2}
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("members", [1, 3], ids=["defaults", "three members with production settings"])
+def test_each_load_of_the_jobs_benchmark_ends(tmp_path, members):
+    rounds = python("-c", JOBS_ROUND, (BIN / "martlet").absolute(), tmp_path, str(members))
+    assert list(rounds) == ["jobs", "indexed", "pods"]
+    assert all(sides["Martlet"][0]["us on the thread log-writer"] > 0 for sides in rounds.values())
+
+
+@pytest.mark.release
+def test_each_command_of_the_benchmark_succeeds(tmp_path):
+    rounds = python("-c", COMMANDS_ROUND, (BIN / "martlet").absolute(), tmp_path, fetch("kubectl-new") / "kubectl")
+    assert len(rounds) == 16
+    assert all(costs["Martlet"][0] > 0 for costs in rounds.values())
 
 
 def test_each_part_of_the_batch_benchmark_has_its_figures(tmp_path):

@@ -1,8 +1,10 @@
-"""`martlet-nodes --like-kubelets`: each node has its own connection and the watches of a kubelet."""
+"""The connections of `martlet-nodes`. With `--like-kubelets`, each node has its own, and the watches of a kubelet."""
 
 import collections
+import os
 import re
 import subprocess
+from pathlib import Path
 
 from kubectl import Kubectl
 from plane import BIN, ControlPlane, ordinary_user
@@ -42,3 +44,20 @@ def test_nodes_watch_what_their_pods_need(tmp_path):
     finally:
         nodes.kill()
         nodes.wait()
+
+
+def test_other_nodes_send_a_burst_over_one_connection(tmp_path):
+    plane = ControlPlane(tmp_path).start()
+    kubectl = Kubectl(plane)
+    command = [BIN / "martlet-nodes", "--kubeconfig", plane.kubeconfig, "--count", "20"]
+    nodes = subprocess.Popen(command, **ordinary_user())
+    try:
+        kubectl("create", "deployment", "web", "--image=web", "--replicas=100")
+        kubectl("rollout", "status", "deployment/web")
+        files = [os.readlink(link) for link in Path(f"/proc/{nodes.pid}/fd").iterdir()]
+        sockets = [f"socket:[{line.split()[9]}]" for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+        assert len(set(files) & set(sockets)) == 1
+    finally:
+        nodes.kill()
+        nodes.wait()
+        plane.stop()

@@ -24,11 +24,10 @@ from typing import Any
 import grpc
 import yaml
 
-import jobs
 import varied
 from etcd import Etcd
-from kubernetes_plane import write_kubeconfig
-from server import TOKEN, Server
+from kubernetes_plane import start_components, write_kubeconfig
+from server import TOKEN, KubeAPIServer, Server
 from workloads import JOBS, ready_nodes
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -96,7 +95,7 @@ def pairs(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]
         stack.enter_context(Server(str(asked.martlet), work, True, ["--etcd-servers", etcd.url] if etcd else []))
         for turn, alternates in enumerate([True, False] * PAIR_ROUNDS):
             objects = []
-            for job in (jobs.job(turn * count + number, rng) for number in range(count)):
+            for job in (varied.job(turn * count + number, rng) for number in range(count)):
                 secret = {"metadata": job["metadata"], "stringData": {"token": f"{rng.getrandbits(128):x}"}}
                 objects += [{"apiVersion": "v1", "kind": "Secret"} | secret, job]
             rates[alternates].append(count / submit(work, objects if alternates else objects[::2] + objects[1::2]))
@@ -108,7 +107,7 @@ def pairs(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]
 
 def follow(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]:
     rng = random.Random(1)
-    burst = [jobs.job(number, rng) for number in range(count)]
+    burst = [varied.job(number, rng) for number in range(count)]
     burst[-1]["metadata"]["name"] = LAST
     with (Server(str(asked.martlet), work, False, ["--simulated-nodes", str(NODE_COUNT)]) as server,
           ProcessPoolExecutor(2, multiprocessing.get_context("spawn")) as readers):
@@ -167,7 +166,10 @@ def quota(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]
     if asked.kubernetes:
         with contextlib.ExitStack() as stack:
             (work := work / "kubernetes").mkdir()
-            peer, _ = jobs.start_kubernetes(asked, work, stack, has_default_rates=True)
+            store = stack.enter_context(Etcd(asked.etcd, None, str(work / "etcd")))
+            peer = stack.enter_context(KubeAPIServer(asked.kubernetes / "kube-apiserver", work, store))
+            stack.callback(peer.process.kill)
+            start_components(asked.kubernetes, peer, work, stack, has_default_rates=True)
             figures["the same on Kubernetes"] = pass_quota(asked, peer, work, count)
     return figures
 
@@ -175,7 +177,7 @@ def quota(asked: argparse.Namespace, work: Path, count: int) -> dict[str, float]
 def pass_quota(asked: argparse.Namespace, server: Server, work: Path, count: int) -> float:
     """Returns the seconds until each Job of two seconds has its pod."""
     rng = random.Random(1)
-    tasks = [jobs.job(number, rng) for number in range(count)]
+    tasks = [varied.job(number, rng) for number in range(count)]
     for task in tasks:
         task["spec"]["template"]["metadata"]["annotations"] = {"simulated.martlet.dev/run-duration": "2s"}
     quotas = "/api/v1/namespaces/default/resourcequotas"

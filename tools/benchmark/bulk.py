@@ -4,24 +4,18 @@ import argparse
 import contextlib
 import itertools
 import json
-import shutil
 import statistics
 import sys
-import time
 from collections import defaultdict
 from pathlib import Path
 from typing import Any
-
-import yaml
 
 import yardstick
 from arguments import positive
 from bulk_clients import Clients, Cost, Target
 from etcd import version
 from kubernetes_plane import write_kubeconfig
-from mix import planes
-from mix.cluster import EXAMPLE, PROPAGATION_SECONDS
-from mix.objects import collection_of, path_of
+from mix import planes, teams
 from server import StartFailed
 
 STEPS = ["create", "read", "patch", "delete"]
@@ -46,32 +40,20 @@ class Side:
         servers, self._processes = planes.start(name == "martlet", asked, work, stack, asked.production)
         self._is_production = asked.production
         self._namespaces = (f"run-{number}" for number in itertools.count())
-        followers = [one for one in servers if b"\netcd_server_is_leader 1" not in one.request("GET", "/metrics")[1]]
-        self._server = (followers or servers)[0]
+        self._server = planes.follower(servers)
         self._kubeconfig = (work / f"m{servers.index(self._server)}/data/admin.kubeconfig" if name == "martlet"
                             else write_kubeconfig(self._server, work))
         self.version = self._server.expect("GET", "/version")["gitVersion"]
         if asked.production:
-            for policy in yaml.safe_load_all((EXAMPLE / "image-policy.yaml").read_text()):
-                self._server.expect("POST", collection_of(policy), policy)
+            teams.add_image_policy(self._server)
 
     def new_target(self) -> Target:
         name = next(self._namespaces)
         if self._is_production:
-            self._add_team(name)
+            teams.add_team(self._server, name)
         else:
             self._server.expect("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
         return Target(self._kubeconfig, self._processes, name)
-
-    def _add_team(self, name: str) -> None:
-        namespace, quota, *others = yaml.safe_load_all((EXAMPLE / "team.yaml").read_text().replace("team-a", name))
-        hard = quota["spec"]["hard"] = dict.fromkeys(quota["spec"]["hard"], "1P")
-        for one in (namespace, quota, *others):
-            self._server.expect("POST", collection_of(one), one)
-        # No controller computes the status.
-        status = {"status": {"hard": hard, "used": dict.fromkeys(hard, "0")}}
-        self._server.expect("PATCH", f"{path_of(quota)}/status", status, "application/merge-patch+json")
-        time.sleep(PROPAGATION_SECONDS)
 
 
 def run_round(clients: Clients, side: Side, way: str, count: int) -> dict[str, Cost]:
@@ -137,9 +119,7 @@ def main() -> None:
     asked = parser.parse_args()
     if asked.jobs < 20:
         parser.error("--jobs must be at least 20")
-    for program in (asked.etcd, asked.kubernetes / "kube-apiserver") if asked.kubernetes else ():
-        if not program or not shutil.which(program):
-            parser.error(f"{program} is not an executable: check --kubernetes and --etcd")
+    planes.check_programs(parser, asked, "apiserver")
     machine = yardstick.measure(asked.work)
     try:
         figures = measure(asked) | {"machine": machine}

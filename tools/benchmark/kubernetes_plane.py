@@ -36,6 +36,19 @@ def component(server: Server, program: Path, *flags: str) -> Iterator[subprocess
             child.kill()
 
 
+def start_components(programs: Path, server: Server, work: Path, stack: contextlib.ExitStack,
+                     has_default_rates: bool = False) -> list[Process]:
+    """Starts kube-scheduler and kube-controller-manager for the kube-apiserver whose directory is `work`."""
+    flags = [f"--kubeconfig={write_kubeconfig(server, work)}", "--leader-elect=false"]
+    if not has_default_rates:
+        flags += [f"--kube-api-qps={REQUESTS_PER_SECOND}", f"--kube-api-burst={REQUESTS_PER_SECOND}"]
+    scheduler = stack.enter_context(component(server, programs / "kube-scheduler", *flags))
+    controllers = stack.enter_context(component(
+        server, programs / "kube-controller-manager", *flags, f"--flex-volume-plugin-dir={work}/volumes",
+        f"--root-ca-file={work}/apiserver.crt"))
+    return [Process(scheduler.pid), Process(controllers.pid)]
+
+
 class KubernetesPlane(KubeAPIServer):
     """Its CPU time and memory are those of all three processes."""
 

@@ -3,7 +3,6 @@
 import argparse
 import contextlib
 import json
-import shutil
 import statistics
 import sys
 import time
@@ -132,10 +131,7 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--json", action="store_true")
     asked = parser.parse_args()
-    components = [asked.kubernetes / f"kube-{name}" for name in ("apiserver", "controller-manager", "scheduler")]
-    for program in (asked.etcd, *components):
-        if not shutil.which(program):
-            parser.error(f"{program} is not an executable: check --kubernetes and --etcd")
+    planes.check_programs(parser, asked, "apiserver", "controller-manager", "scheduler")
     machine = yardstick.measure(asked.work)
     try:
         figures = measure_mix(asked) | {"machine": machine, "etcd": version(asked.etcd)}

@@ -2,15 +2,26 @@
 
 import argparse
 import contextlib
+import shutil
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 from etcd import Etcd
+from kubernetes_plane import start_components
 from mix.cluster import TOKEN_FILE_LINES, server_flags
 from process import Process
 from server import KubeAPIServer, Server, free_port
+
+
+def check_programs(parser: argparse.ArgumentParser, asked: argparse.Namespace, *components: str) -> None:
+    """Exits unless Kubernetes is not measured, or etcd and the programs `kube-COMPONENT` exist."""
+    if not asked.kubernetes:
+        return
+    for program in (asked.etcd, *(asked.kubernetes / f"kube-{name}" for name in components)):
+        if not program or not shutil.which(program):
+            parser.error(f"{program} is not an executable: check --kubernetes and --etcd")
 
 
 def together(start: Callable[[int], Any], count: int, stack: contextlib.ExitStack) -> list[Any]:
@@ -20,8 +31,8 @@ def together(start: Callable[[int], Any], count: int, stack: contextlib.ExitStac
 
 
 def start(is_martlet: bool, asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack,
-          has_production_settings: bool = True) -> tuple[list[Server], list[Process]]:
-    """Returns the API servers, and all processes."""
+          has_production_settings: bool = True, has_components: bool = False) -> tuple[list[Server], list[Process]]:
+    """Returns the API servers, and all processes. The components are the controllers and the scheduler."""
     directories = [work / f"m{number}" for number in range(asked.members)]
     for directory in directories:
         directory.mkdir(parents=True)
@@ -42,9 +53,18 @@ def start(is_martlet: bool, asked: argparse.Namespace, work: Path, stack: contex
         elif asked.members > 1:
             members = ",".join(f"{name}=https://{address}" for name, address in peers.items())
             flags += [f"--name=m{number}", f"--initial-cluster={members}", "--join-token=a-token-for-the-benchmark"]
-        return Server(asked.martlet, directory, True, flags, TOKEN_FILE_LINES)
+        return Server(asked.martlet, directory, not has_components, flags, TOKEN_FILE_LINES)
 
     servers = together(start_server, asked.members, stack)
     for server in servers:
         stack.callback(server.process.kill)
-    return servers, [Process(server.process.pid) for server in servers] + [etcd.process for etcd in etcds]
+    processes = [Process(server.process.pid) for server in servers] + [etcd.process for etcd in etcds]
+    if has_components and not is_martlet:
+        processes += start_components(asked.kubernetes, servers[0], directories[0], stack)
+    return servers, processes
+
+
+def follower(servers: list[Server]) -> Server:
+    """Most clients reach a follower through their load balancer. A single server is its own leader."""
+    followers = [one for one in servers if b"\netcd_server_is_leader 1" not in one.request("GET", "/metrics")[1]]
+    return (followers or servers)[0]
