@@ -119,7 +119,7 @@ def test_plain_files_are_hidden_one_by_one(tmp_path):
 
 
 @pytest.mark.parametrize("state", ["plain", "sops", "whole", "filter", "--skip-worktree", "--assume-unchanged"])
-def test_an_edit_of_a_plain_manifest_is_printed_if_git_diff_shows_its_plain_text(tmp_path, state):
+def test_an_edit_of_a_plain_manifest_is_hidden_since_it_may_be_a_decryption(tmp_path, state):
     files = {"a.yaml": {"sops": copy("ENC[AES256_GCM,data:x]"), "whole": "a: Zm9v"}.get(state, copy("unset"))}
     if state == "filter":
         files[".gitattributes"] = "a.yaml filter=strip"
@@ -128,8 +128,7 @@ def test_an_edit_of_a_plain_manifest_is_printed_if_git_diff_shows_its_plain_text
         git(checkout.root, "update-index", state, "a.yaml")
     write(checkout.root, {"a.yaml": copy("PLANTED")})
     for done in (checkout.diff(), checkout.run(".")):
-        assert "ConfigMap" in done.stdout
-        assert ("PLANTED" in done.stdout + done.stderr) == (state == "plain")
+        assert "ConfigMap" in done.stdout and "PLANTED" not in done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("hash_name", ["sha1", "sha256"])
@@ -236,6 +235,7 @@ def test_a_word_that_a_secret_has_too_is_shown(tmp_path):
     secret = manifest("Secret", "a", "stringData: {user: postgres, password: PLANTED%d}")
     checkout = Checkout(tmp_path, {"a.yaml": secret % 1, "b.yaml": deployment("{name: a, image: 'postgres:16'}")})
     write(checkout.root, {"a.yaml": secret % 2, "b.yaml": deployment("{name: a, image: 'postgres:17'}")})
+    git(checkout.root, "add", ".")
     output = checkout.diff().stdout
     assert "postgres:17" in output and "data.password: (hidden)" in output and "PLANTED" not in output
 

@@ -19,9 +19,6 @@ struct Git {
     /// Returns the paths that `git ls-files` lists, relative to the root. Nil if git is missing or fails.
     func files(_ options: String...) async -> [String]? { await names(["ls-files", "-z"] + options) }
 
-    /// Returns the paths that `git grep` lists for the index. A failure lists none.
-    func grep(_ words: String...) async -> [String] { await names(["grep", "--cached", "--no-color"] + words) ?? [] }
-
     /// Whether a pattern ignores every new file in a directory.
     func ignoresContent(of directory: Path) async -> Bool {
         // No pattern but a wildcard matches this name.

@@ -5,8 +5,8 @@ enum Privacy: Hashable, Sendable {
     /// A HelmRelease takes values from a Secret.
     case secretValues
 
-    /// Returns nil if the values of a file, if any, and the variables of the settings may be printed.
-    init?(ofFile file: Path?, _ options: RepositoryCheck.Options) {
+    /// Returns nil if the values of a plain file may be printed.
+    init?(ofFile file: Path, _ options: RepositoryCheck.Options) {
         let settings: Path? = options.settings.variables.isEmpty ? nil : options.settings.file
         guard !options.showsValues,
             let untracked = [file, settings].compactMap({ $0 }).first(where: { !options.tracked.contains($0) })

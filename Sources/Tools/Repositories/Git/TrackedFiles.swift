@@ -20,17 +20,11 @@ struct TrackedFiles: Sendable {
     private var hidden: Set<Path> = []
     /// A directory stands for its content.
     var ignored: Set<Path> = []
-    /// Their edits may be printed unless they are rendered, since only a renderer copies a value out of a Secret.
-    private(set) var plainManifests: Set<Path> = []
 
     /// Adds a work tree and its submodules.
     mutating func add(from git: Git) async {
         guard let entries = await git.files("--stage") else { return }
         roots.insert(git.root)
-        // `git diff` shows the edits of these files. SOPS and eyaml encrypt single values.
-        let shown: Set<String> = Set(await git.files("-v", "--", ":(attr:!filter)") ?? [])
-        let plain: Set<String> = await Set(git.grep("-zFl", "apiVersion")).intersection(git.grep("-zFL", "ENC["))
-        plainManifests.formUnion(plain.filter { shown.contains("H \($0)") }.map(git.root.appending))
         for entry in entries {
             // The mode, the ID, the stage, a tab and the path.
             blobs.insert(String(entry.dropFirst(7).prefix(while: \.isHexDigit)))

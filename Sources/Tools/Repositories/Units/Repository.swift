@@ -140,9 +140,7 @@ struct Repository {
 
     /// Returns why the values of a file of a unit are not printed, if they are not.
     func privacy(ofFile file: String, in unit: Unit) -> Privacy? {
-        guard !unit.needsRendering else { return unit.privacy }
-        let path = Path(resolving: file)
-        return Privacy(ofFile: options.tracked.plainManifests.contains(path) ? nil : path, options)
+        unit.needsRendering ? unit.privacy : Privacy(ofFile: Path(resolving: file), options)
     }
 
     /// The number of templates that no rendered release of their chart has output for.

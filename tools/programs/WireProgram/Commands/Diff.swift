@@ -20,9 +20,9 @@ struct Diff: AsyncParsableCommand {
             whose pods will restart, what the server would reject, and removed claims, namespaces and \
             CustomResourceDefinitions. A moved directory is shown as removed at one path and added at the other.
 
-            Values are printed only if git has all their inputs unencrypted, so edits of a chart or a kustomization \
-            need `git add`. Otherwise only the paths of the fields are, unless you pass --show-values. The data of \
-            Secrets is always hidden.
+            Values are printed only if git has the content of all their inputs, as after `git add`. \
+            Otherwise only the paths of the fields are, unless you pass --show-values. The data of Secrets is \
+            always hidden.
 
             Only the common fields of Flux and Argo CD objects are rendered.
 

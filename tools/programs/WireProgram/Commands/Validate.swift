@@ -31,8 +31,8 @@ struct Validate: AsyncParsableCommand {
             The deployments of Argo CD and Flux are rendered with their values and patches.
 
             What cannot be checked is an error, such as a kind without a schema or a YAML file that nothing reads. \
-            The summary says how to get it checked. A message quotes values only if git has all their inputs \
-            unencrypted, or if you pass --show-values. Edits of a chart or a kustomization need `git add`.
+            The summary says how to get it checked. A message quotes values only if git has the content of all \
+            their inputs, as after `git add`, or if you pass --show-values.
 
             A repository keeps its settings in .martlet.yaml:
 
