@@ -332,7 +332,7 @@ def test_recipes_follow_the_namespace_and_batches_provision_it(tmp_path):
     for name, flags, status in [
         ("bulk", [], 200),
         ("atomic", ["--atomic"], 200),
-        ("dry", ["--atomic", "--dry-run"], 404),
+        ("dry", ["--atomic", "--dry-run=server"], 404),
     ]:
         done = apply_in_bulk(plane, config_map(name), *flags)
         assert (done.returncode, plane.curl(f"{NAMESPACES}/{name}")[0]) == (0, status), done.stderr
