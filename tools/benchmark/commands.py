@@ -23,11 +23,11 @@ from kubernetes_plane import write_kubeconfig
 from mix import databases, objects, planes
 from mix.cluster import PROPAGATION_SECONDS
 from mix.objects import Application, Object, collection_of, new
+from mix.session import JSON
 from server import TOKEN, StartFailed
 
 NAMESPACE = "team"
 CORE = f"/api/v1/namespaces/{NAMESPACE}"
-JSON = "application/json"
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
 #: The request of each of these commands is sent on an open connection.
 REQUESTS = {

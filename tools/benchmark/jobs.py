@@ -23,6 +23,7 @@ from arguments import positive
 from fixtures import PROTOBUF
 from kubernetes_plane import write_kubeconfig
 from mix import planes, teams
+from mix.objects import Object
 from process import Process
 from server import TOKEN, StartFailed
 
@@ -64,8 +65,8 @@ class Cluster:
                         f"Accept: {PROTOBUF}", f"https://127.0.0.1:{self.server.port}{path}?watch=1")
         time.sleep(SETTLE_SECONDS)
 
-    def submit(self, objects: list[tasks.Object]) -> Callable[[], None]:
-        """Prepares the submission, and returns it."""
+    def prepare_submission(self, objects: list[Object]) -> Callable[[], None]:
+        """Writes the file, and returns a function that submits it."""
         file = self._work / "tasks.json"
         file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
 
@@ -132,9 +133,9 @@ def thread_nanoseconds(process: Process) -> Counter[str]:
     return times
 
 
-def run(cluster: Cluster, load: str, objects: list[tasks.Object], count: int) -> Figures:
+def run(cluster: Cluster, load: str, objects: list[Object], count: int) -> Figures:
     """Returns the figures for each of `count` pods. The run ends when no Job and no pod is left."""
-    submit = cluster.submit(objects)
+    submit = cluster.prepare_submission(objects)
     threads = [thread_nanoseconds(process) for process in cluster.processes]
     cpu = cluster.cpu_seconds()
     began = time.monotonic()

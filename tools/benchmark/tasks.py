@@ -3,7 +3,8 @@
 import random
 from typing import Any
 
-Object = dict[str, Any]
+from mix.objects import Object
+
 TTL_SECONDS = 2
 NODE_LABEL = {"pool": "batch"}
 #: A ConfigMap that each pod mounts.
