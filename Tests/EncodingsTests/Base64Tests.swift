@@ -17,6 +17,23 @@ struct Base64Tests {
         #expect(Base64.decodeFromURL(unpadded) == Array(text.utf8))
     }
 
+    @Test("has each digit at each place of a block, for all lengths of the last block")
+    func everyDigit() {
+        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/")
+        for count in 0...18 {
+            for first in 0...255 {
+                let bytes = (0..<count).map { UInt8(truncatingIfNeeded: first + $0 * 37) }
+                let bits = bytes.flatMap { byte in (0..<8).reversed().map { Int(byte) >> $0 & 1 } } + [0, 0, 0, 0]
+                let digits = stride(from: 0, to: count * 8, by: 6).map { start in
+                    alphabet[bits[start..<start + 6].reduce(0) { $0 << 1 | $1 }]
+                }
+                let text = String(digits) + String(repeating: "=", count: (3 - count % 3) % 3)
+                #expect(Base64.encode(bytes) == text)
+                #expect(Base64.decode(text) == bytes)
+            }
+        }
+    }
+
     @Test(
         "Base64 that is not canonical is refused",
         arguments: ["Zg", "Zh==", "Zg=", "Z===", "====", "Zg==Zg==", "Z-8=", "Zm9v ", "=Zg="])

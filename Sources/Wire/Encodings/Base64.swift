@@ -9,21 +9,24 @@ public enum Base64 {
         return String(decoding: unpadded.map(inOtherAlphabet), as: UTF8.self)
     }
 
-    /// Passes the digits and the padding for the bytes at some indices to `write`.
+    /// Passes the digits and the padding for the bytes at some indices to `write`, up to eight at a time.
+    ///
+    /// - Parameter write: Gets the first digit in the lowest byte of a word, and the number of digits.
     @inlinable @inline(__always)
-    public static func encode(_ indices: Range<Int>, byte: (Int) -> UInt8, write: (UInt8) -> Void) {
-        var index = indices.lowerBound
-        while index < indices.upperBound {
-            let left = indices.upperBound - index
-            let a = byte(index)
-            let b = left > 1 ? byte(index + 1) : 0
-            let c = left > 2 ? byte(index + 2) : 0
-            write(digit(a >> 2))
-            write(digit((a & 0x3) << 4 | b >> 4))
-            write(left > 1 ? digit((b & 0xf) << 2 | c >> 6) : UInt8(ascii: "="))
-            write(left > 2 ? digit(c & 0x3f) : UInt8(ascii: "="))
-            index += 3
+    public static func encode(_ indices: Range<Int>, byte: (Int) -> UInt8, write: (UInt64, _ count: Int) -> Void) {
+        var index: Int = indices.lowerBound
+        while indices.upperBound - index >= 6 {
+            var block: UInt64 = 0
+            for offset in 0..<6 { block = block << 8 | UInt64(byte(index + offset)) }
+            write(digits(ofBlock: block), 8)
+            index += 6
         }
+        let left: Int = indices.upperBound - index
+        guard left > 0 else { return }
+        var block: UInt64 = 0
+        for offset in 0..<left { block |= UInt64(byte(index + offset)) << (40 - 8 * offset) }
+        let used: UInt64 = (1 << (8 * ((left * 4 + 2) / 3))) - 1
+        write(digits(ofBlock: block) & used | ones * UInt64(UInt8(ascii: "=")) & ~used, (left + 2) / 3 * 4)
     }
 
     /// Decodes a padded text. Returns nil if it differs from the output of ``encode(_:)``.
@@ -44,7 +47,9 @@ public enum Base64 {
     private static func digits(of bytes: [UInt8]) -> [UInt8] {
         var digits: [UInt8] = []
         digits.reserveCapacity((bytes.count + 2) / 3 * 4)
-        encode(bytes.indices, byte: { bytes[$0] }, write: { digits.append($0) })
+        encode(bytes.indices, byte: { bytes[$0] }) { word, count in
+            for place in 0..<count { digits.append(UInt8(truncatingIfNeeded: word >> (8 * place))) }
+        }
         return digits
     }
 
@@ -59,32 +64,35 @@ public enum Base64 {
         }
     }
 
-    @inlinable
-    static func digit(_ value: UInt8) -> UInt8 {
-        switch value {
-        case 0..<26: UInt8(ascii: "A") + value
-        case 26..<52: UInt8(ascii: "a") + value - 26
-        case 52..<62: UInt8(ascii: "0") + value - 52
-        case 62: UInt8(ascii: "+")
-        default: UInt8(ascii: "/")
-        }
+    /// A 1 in each byte.
+    @inlinable static var ones: UInt64 { 0x0101_0101_0101_0101 }
+
+    /// Returns the eight digits of six bytes, which are in big-endian order.
+    ///
+    /// It has no branches, since the processor would mispredict them for compressed or encrypted bytes.
+    @inlinable @inline(__always)
+    static func digits(ofBlock block: UInt64) -> UInt64 {
+        var values: UInt64 = (block & 0xffff_ff00_0000) << 8 | block & 0xff_ffff
+        values = (values & 0x00ff_f000_00ff_f000) << 4 | values & 0x0000_0fff_0000_0fff
+        values = (values & 0x0fc0_0fc0_0fc0_0fc0) << 2 | values & 0x003f_003f_003f_003f
+        func isAtLeast(_ limit: UInt64) -> UInt64 { (values &+ ones &* (128 &- limit)) >> 7 & ones }
+        // The ranges of the alphabet begin at `A`, `a`, `0`, `+` and `/`. No byte overflows into the next one.
+        let raised: UInt64 = values &+ ones &* 65 &+ isAtLeast(26) &* 6 &+ isAtLeast(63) &* 3
+        return (raised &- isAtLeast(52) &* 75 &- isAtLeast(62) &* 15).byteSwapped
     }
 
-    private static func value(_ digit: UInt8) -> UInt8? {
-        switch digit {
-        case UInt8(ascii: "A")...UInt8(ascii: "Z"): digit - UInt8(ascii: "A")
-        case UInt8(ascii: "a")...UInt8(ascii: "z"): digit - UInt8(ascii: "a") + 26
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0") + 52
-        case UInt8(ascii: "+"): 62
-        case UInt8(ascii: "/"): 63
-        default: nil
-        }
-    }
+    /// The value of each byte; nil if it is no digit.
+    private static let values: [UInt8?] = {
+        var values: [UInt8?] = Array(repeating: nil, count: 256)
+        for value: UInt8 in 0..<64 { values[Int(digits(ofBlock: UInt64(value)) >> 56)] = value }
+        return values
+    }()
 
     /// The decoded bytes, or the offset of the invalid byte, as Go's base64 counts it. Line ends are skipped.
     public static func decode(utf8 text: String.UTF8View) -> Result<[UInt8], Corrupt> {
         var out: [UInt8] = []
         out.reserveCapacity(text.count / 4 * 3)
+        let values: [UInt8?] = Self.values
         var bits: UInt32 = 0
         var digits = 0
         var padding = Padding.none
@@ -103,7 +111,7 @@ public enum Base64 {
             case .half: return .failure(Corrupt(offset: offset - 1))
             case .none, .complete: break
             }
-            guard padding == .none, let value = value(byte) else {
+            guard padding == .none, let value = values[Int(byte)] else {
                 return .failure(Corrupt(offset: offset))
             }
             bits = bits << 6 | UInt32(value)

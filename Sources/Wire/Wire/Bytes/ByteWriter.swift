@@ -67,6 +67,15 @@
         count += 1
     }
 
+    /// Appends some bytes of a word, beginning with the lowest.
+    @inline(__always)
+    mutating func append(_ word: UInt64, count byteCount: Int) {
+        precondition((0...MemoryLayout<UInt64>.size).contains(byteCount), "a word has eight bytes")
+        reserve(MemoryLayout<UInt64>.size)
+        unsafe UnsafeMutableRawPointer(base + count).storeBytes(of: word.littleEndian, as: UInt64.self)
+        count += byteCount
+    }
+
     @inline(__always)
     mutating func append(_ bytes: UnsafeBufferPointer<UInt8>) {
         guard let start = bytes.baseAddress else { return }

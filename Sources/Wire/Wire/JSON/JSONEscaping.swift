@@ -67,9 +67,9 @@ extension ByteWriter {
     }
 
     mutating func appendBase64(_ cursor: ByteCursor, _ range: Range<Int>) {
-        reserve((range.count + 2) / 3 * 4 + 2)
+        reserve((range.count + 2) / 3 * 4 + MemoryLayout<UInt64>.size)
         append(UInt8(ascii: "\""))
-        Base64.encode(range, byte: { cursor[$0] }, write: { append($0) })
+        Base64.encode(range, byte: { cursor[$0] }, write: { append($0, count: $1) })
         append(UInt8(ascii: "\""))
     }
 
