@@ -48,6 +48,32 @@ struct ListWorkTests {
         #expect(work < 1.1)
     }
 
+    @Test("with a limit is one pass if it selects few objects, and has the pages of a list without one")
+    func selective() async throws {
+        let world = try await World()
+        for index in 0..<120 { try await world.pod("p\(100 + index)", grace: index) }
+        for index in stride(from: 0, to: 120, by: 20) {
+            try await world.must(
+                .merge("/api/v1/namespaces/a/pods/p\(100 + index)/status", #"{"status":{"phase":"Failed"}}"#))
+        }
+        for selector in ["status.phase%3DFailed", "status.phase!%3DFailed", "status.phase%3DUnknown"] {
+            let pods = "/api/v1/namespaces/a/pods?fieldSelector=\(selector)"
+            let all = try await world.must(.get(pods)).each("metadata.name")
+            for limit in [1, 4, 6, 500] {
+                var (names, token): ([String], String?) = ([], "")
+                let work = try await keysPerObject(world, 120) {
+                    while let now = token {
+                        let page = try await world.must(.get("\(pods)&limit=\(limit)&continue=\(now)"))
+                        names += page.each("metadata.name")
+                        token = page["metadata.continue"]
+                    }
+                }
+                #expect(names == all, "\(selector), \(limit)")
+                if limit == 500, all.count < 10 { #expect(work < 1.2) }
+            }
+        }
+    }
+
     @Test("is done in pages of some size, however large the objects are")
     func pages() async throws {
         let world = try await World()

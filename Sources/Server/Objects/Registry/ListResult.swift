@@ -28,13 +28,13 @@ public struct ListResult: Sendable {
     public let remainingCount: Int?
     /// Held as long as the list is read; nil if the response has it.
     package var slot: (any RequestSlot)?
-    private let source: ListSource
+    private var source: ListSource
     /// Spares the list the decoding of objects that are known to be valid.
     private let readability: Readability
     private let range: KeyRange
 
     /// The most objects in a page.
-    private static let pageObjects = 256
+    static let pageObjects = 256
     /// The size of the stored objects at which a page ends. It has at least one object.
     package static let pageBytes = 128 * 1024
 
@@ -59,7 +59,8 @@ public struct ListResult: Sendable {
             (self.range, continueToken, remainingCount) = (range, nil, nil)
             return
         }
-        let cut = try Self.cut(source, type, range, revision, filter, limit)
+        let cut = try ListCut(source, readability, type: type, range: range, at: revision, filter: filter, limit: limit)
+        if let names = cut.selectedNames { self.source.names = names }
         guard let lastKey = cut.lastKey, let rest = cut.rest else {
             (self.range, continueToken, remainingCount) = (range, nil, nil)
             return
@@ -73,56 +74,6 @@ public struct ListResult: Sendable {
         do throws(StoreError) { remainingCount = try source.storage.count(rest, at: revision) } catch {
             throw APIError(store: error)
         }
-    }
-
-    private struct Cut {
-        /// The key of the last object within the limit.
-        var lastKey: [UInt8]?
-        /// The range of the remaining objects; nil if there are none.
-        var rest: KeyRange?
-    }
-
-    /// Finds the key of the last object within the limit.
-    private static func cut(
-        _ source: ListSource, _ type: MessageType, _ range: KeyRange, _ revision: Revision,
-        _ filter: ListFilter, _ limit: Int
-    ) throws(APIError) -> Cut {
-        let selection = filter.selection
-        let usesSummaries = filter.usesSummaries(needsContent: false)
-        var cut = Cut()
-        var matched = 0
-        var next = range
-        do throws(StoreError) {
-            while true {
-                var lastSeen: [UInt8] = []
-                let page = selection.isEverything ? limit : pageObjects
-                func count(_ key: RawSpan, isSelected: Bool) -> Bool {
-                    lastSeen = key.array
-                    guard isSelected else { return true }
-                    if matched < limit { cut.lastKey = lastSeen }
-                    matched += 1
-                    return true
-                }
-                func preview(_ key: RawSpan, _ revision: Revision, _ storedBytes: Int) -> Bool? {
-                    guard usesSummaries else { return nil }
-                    switch filter.verdict(on: key, revision, storedBytes: storedBytes, needsContent: false) {
-                    case nil: return nil
-                    case .unselected: return count(key, isSelected: false)
-                    case .summary, .sized: return count(key, isSelected: true)
-                    }
-                }
-                let hasMore = try source.page(of: next, at: revision, limit: page, previewing: preview) {
-                    key, value, _ in
-                    count(key, isSelected: matched <= limit && selection.matches(value, type: type))
-                }
-                let isCut = selection.isEverything ? hasMore : matched > limit
-                if isCut, let lastKey = cut.lastKey {
-                    cut.rest = KeyRange(from: lastKey + [0], to: range.end)
-                }
-                guard hasMore, !isCut else { return cut }
-                next = KeyRange(from: lastSeen + [0], to: range.end)
-            }
-        } catch { throw APIError(store: error) }
     }
 
     /// An iterator over the pages, from the beginning.
