@@ -88,6 +88,17 @@ struct RecipeTests {
         #expect(made["spec.template.metadata.labels.controller-uid"] == made["metadata.uid"])
     }
 
+    @Test("are seldom looked for after many misses, until one is found")
+    func misses() {
+        let counts = MissCounts()
+        let writer = MissCounts.Writer(of: Operation(caller: .system, verb: .create, of: CoreV1.Pod.messageType))
+        func lookups(in writes: Int) -> Int { (0..<writes).count { _ in counts.beginLookup(for: writer) } }
+        #expect(lookups(in: 512) == 512)
+        #expect(lookups(in: 1700) == 100)
+        counts.recordHit(for: writer)
+        #expect(lookups(in: 512) == 512)
+    }
+
     @Test(
         "end when what admission reads changes",
         arguments: [

@@ -109,4 +109,57 @@ struct ApplyTests {
             }
         }
     }
+
+    @Test("New objects of the same shape have the same fields")
+    func shapes() {
+        let manager = FieldManager("m", .update, apiVersion: "v1")
+        func fields(_ object: Message) -> ManagedFields {
+            ManagedFields(creationOf: object, by: manager, at: Timestamp(seconds: 1), ignoring: FieldSet())
+        }
+        var counts = (same: 0, other: 0)
+        for (index, type) in Schema.resourceTypes.enumerated() where type.hasObjectMeta {
+            for round in 0..<3 {
+                var random = RandomObject(seed: UInt64(index * 10 + round))
+                let object = random.object(type)
+                let (shape, expected) = (object.shape, fields(object))
+                for case .message(let variant) in Self.variants(of: .message(object)) {
+                    guard variant.shape == shape else {
+                        counts.other += 1
+                        continue
+                    }
+                    counts.same += 1
+                    #expect(fields(variant) == expected, "\(type.name), round \(round)")
+                }
+            }
+        }
+        #expect(counts.same > 1000 && counts.other > 1000)
+    }
+
+    /// Returns the value with each single change.
+    private static func variants(of value: Value) -> [Value] {
+        switch value {
+        case .string(let text): return [.string(text == "1" ? "0" : "1"), .string("0")]
+        case .int(let number): return [.int(number == 7 ? 8 : 7)]
+        case .list(let list):
+            return [.list(Array(list.dropLast()))]
+                + list.indices.flatMap { index in
+                    variants(of: list[index]).map { .list(list[..<index] + [$0] + list[(index + 1)...]) }
+                }
+        case .map(let map):
+            return map.entries.map { entry in
+                var renamed = map
+                (renamed[entry.key], renamed[entry.key + "x"]) = (nil, entry.value)
+                return .map(renamed)
+            }
+        case .message(let message):
+            return message.contents.flatMap { number, value in
+                ([nil] + variants(of: value)).map { (new: Value?) -> Value in
+                    var changed = message
+                    changed[number] = new
+                    return .message(changed)
+                }
+            }
+        default: return []
+        }
+    }
 }

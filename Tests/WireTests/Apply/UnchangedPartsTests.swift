@@ -91,6 +91,26 @@ struct UnchangedPartsTests {
         }
     }
 
+    @Test(
+        "of a custom object give a path the values of the parsed object, however often it is followed",
+        arguments: [".spec.a.b", ".spec.e", ".spec.a.c[0].d", ".spec.a.c[*]", ".spec.none", ".status.f", ".spec..d"])
+    func paths(text: String) throws {
+        let parsed = try read(Self.widget.utf8, as: CustomObjectTests.widget)
+        let (path, lazy) = (try JSONPath(text), try stored(parsed))
+        try #require(lazy.content["spec"]?.asMap?.stored != nil)
+        let expected = try path.values(in: .map(parsed.content))
+        #expect(expected.isEmpty == (text == ".spec.none"))
+        for _ in 0..<6 { #expect(try path.values(in: .map(lazy.content)) == expected) }
+    }
+
+    @Test("of a body in protobuf stay bytes")
+    func protobufBody() throws {
+        for write in try writes(seed: Seeds.one(6)) where !write.new.type.isCustom {
+            let body = try ObjectCodec.decode(ObjectCodec.encode(write.old, .protobuf), .protobuf).object
+            #expect(body == write.old && body["spec"]?.asMessage?.isEncoded != false)
+        }
+    }
+
     @Test("of a custom object are checked when it is read", arguments: [#"{"a":{"b":1e999}}"#, #"{"a":{"b":[}}"#])
     func damagedContent(json: String) {
         let bytes = [0x12, UInt8(json.utf8.count)] + Array(json.utf8)

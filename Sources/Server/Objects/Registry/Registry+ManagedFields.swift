@@ -64,9 +64,9 @@ extension Registry {
             object.managedFields = nil
             // An existing object without managed fields gets them with the first server-side apply.
             guard old == nil else { return }
-            managed = ManagedFields(
-                creationOf: versions.convert(object, to: manager.apiVersion) ?? object, by: manager,
-                at: environment.now().wholeSeconds, ignoring: ignored)
+            managed = summaries.createdFields.fields(
+                of: versions.convert(object, to: manager.apiVersion) ?? object, by: manager,
+                at: environment.now().wholeSeconds, operation)
             if !object.type.isCustom {
                 managed.add(
                     emptyLists: write.sent, of: operation.servedType, by: manager, at: environment.now().wholeSeconds,

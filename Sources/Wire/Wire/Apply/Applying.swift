@@ -128,9 +128,9 @@ extension AppliedConfiguration {
         owned.subtract(ManagedFields.unowned)
         let json = owned.json
         let last = managed.index(of: manager).map { managed.entries.remove(at: $0) }
-        var entry = ManagedFields.Entry(manager: manager, time: last?.time, json: json)
+        var entry = ManagedFields.Entry(manager: manager, time: last?.time, json: ByteSlice(json))
         var (new, rewritten) = Merging.merge(object, written: written, into: old)
-        if let last, last.json?.hasSameBytes(as: json) == true {
+        if let last, last.json?.array.hasSameBytes(as: json) == true {
             // The manager applies the same fields as before, so there are none to prune.
             if last.manager == manager { entry = last }
         } else if let last {

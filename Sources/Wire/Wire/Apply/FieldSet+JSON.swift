@@ -5,8 +5,12 @@ extension FieldSet {
     /// - Parameter isCanonical: Whether this program wrote it. Clients may write the members of a key in another
     ///   order.
     public init(json: [UInt8], isCanonical: Bool = false) throws(JSONError) {
-        self = try json.withCursor { (cursor) throws(JSONError) in
-            var reader = FieldSetReader(syntax: JSONSyntax(cursor), isCanonical: isCanonical)
+        try self.init(json: ByteSlice(json), isCanonical: isCanonical)
+    }
+
+    init(json: ByteSlice, isCanonical: Bool) throws(JSONError) {
+        self = try json.bytes.withCursor { (cursor) throws(JSONError) in
+            var reader = FieldSetReader(syntax: JSONSyntax(cursor.subrange(json.range)), isCanonical: isCanonical)
             let set = try reader.set().children
             try reader.syntax.end()
             return set
@@ -14,9 +18,9 @@ extension FieldSet {
     }
 
     /// The members that are also in a `fieldsV1` that this program wrote. Skips the other parts of the JSON.
-    func intersection(json: [UInt8]) throws(JSONError) -> FieldSet {
-        try json.withCursor { (cursor) throws(JSONError) in
-            var reader = FieldSetReader(syntax: JSONSyntax(cursor), isCanonical: true)
+    func intersection(json: ByteSlice) throws(JSONError) -> FieldSet {
+        try json.bytes.withCursor { (cursor) throws(JSONError) in
+            var reader = FieldSetReader(syntax: JSONSyntax(cursor.subrange(json.range)), isCanonical: true)
             return try reader.set(within: self).children
         }
     }

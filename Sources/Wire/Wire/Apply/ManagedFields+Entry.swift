@@ -6,7 +6,7 @@ extension ManagedFields {
         /// The entry as it is in the object; nil once it has changed.
         private(set) var stored: Message?
         /// The stored `fieldsV1`; nil once the fields have changed.
-        private(set) var json: [UInt8]?
+        private(set) var json: ByteSlice?
         /// Nil until first read.
         private var known: FieldSet?
 
@@ -15,7 +15,7 @@ extension ManagedFields {
         }
 
         /// - Parameter json: `fieldsV1` that this program wrote.
-        init(manager: FieldManager, time: Timestamp?, json: [UInt8], stored: Message? = nil) {
+        init(manager: FieldManager, time: Timestamp?, json: ByteSlice, stored: Message? = nil) {
             (self.manager, self.time, self.json) = (manager, time, json)
             self.stored = stored
         }
@@ -59,16 +59,20 @@ extension ManagedFields {
     }
 }
 
-extension [UInt8] {
+extension ByteSlice {
     /// Whether `fieldsV1` may contain a member of `set`. Returns true if uncertain.
     fileprivate func mayContain(_ set: FieldSet, _ searchesLeft: inout Int) -> Bool {
         for node in set.nodes {
             guard searchesLeft > 0 else { return true }
             searchesLeft -= 1
             let text = node.step.text
-            if text.utf8.count <= 512, text.standsInJSON, !contains(text: text) { continue }
+            if text.utf8.count <= 512, text.standsInJSON, !contains(text) { continue }
             if node.isMember || mayContain(node.children, &searchesLeft) { return true }
         }
         return false
+    }
+
+    private func contains(_ text: String) -> Bool {
+        bytes.withCursor { all in text.withBytes { all.subrange(range).contains($0.cursor) } }
     }
 }

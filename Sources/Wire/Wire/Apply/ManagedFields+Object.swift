@@ -49,12 +49,12 @@ extension ManagedFields {
             subresource: message.get(Number.subresource))
         var time: Timestamp?
         if case .timestamp(let stamp)? = message[Number.time] { time = stamp }
-        guard case .bytes(let json)? = message[Number.fieldsV1] else {
+        guard let json = message.rawBytes(Number.fieldsV1) else {
             return Entry(manager: manager, time: time, fields: FieldSet())
         }
         if isStored { return Entry(manager: manager, time: time, json: json, stored: message) }
         do {
-            return Entry(manager: manager, time: time, fields: try FieldSet(json: json))
+            return Entry(manager: manager, time: time, fields: try FieldSet(json: json.array))
         } catch {
             throw ManagedFieldsError(message: "error decoding set: \(error)")
         }
@@ -81,7 +81,7 @@ extension ManagedFields {
         add(Number.apiVersion, .string(entry.manager.apiVersion))
         if let time = entry.time { add(Number.time, .timestamp(time.wholeSeconds)) }
         add(Number.fieldsType, .string("FieldsV1"))
-        add(Number.fieldsV1, .bytes(entry.json ?? entry.fields.json))
+        add(Number.fieldsV1, .bytes(entry.json?.array ?? entry.fields.json))
         add(Number.subresource, .string(entry.manager.subresource))
         return Message(entryType, slots)
     }

@@ -84,8 +84,22 @@ public struct ManagedFields: Sendable {
     /// - Parameter ignored: Fields that creation cannot set.
     public init(creationOf object: Message, by manager: FieldManager, at now: Timestamp, ignoring ignored: FieldSet) {
         let json = NewFields.json(of: object, excluding: ignored.union(Self.setByServer))
-        if json.count > "{}".utf8.count { entries = [Entry(manager: manager, time: now, json: json)] }
+        if json.count > "{}".utf8.count { entries = [Entry(manager: manager, time: now, json: ByteSlice(json))] }
     }
+
+    /// Returns the managed fields of a new object for another creator.
+    public func assigned(to manager: FieldManager, at now: Timestamp) -> ManagedFields {
+        precondition(entries.count <= 1, "a new object has one manager")
+        var assigned: ManagedFields = self
+        for index in entries.indices {
+            assigned.entries[index].manager = manager
+            assigned.entries[index].time = now
+        }
+        return assigned
+    }
+
+    /// The size of the fields that are not decoded.
+    public var byteCount: Int { entries.reduce(0) { $0 + ($1.json?.range.count ?? 0) } }
 
     /// Gives the creator of an object the lists that its JSON has as `[]`, where an empty object has null.
     public mutating func add(

@@ -217,7 +217,7 @@ extension Value {
         }
     }
 
-    private func member(_ name: String) -> Value? {
+    func member(_ name: String) -> Value? {
         switch self {
         case .message(let message): message.type.path(to: name).flatMap(message.value)
         case .map(let map): map[name]

@@ -281,7 +281,9 @@ extension ObjectCodec {
         }
         let (type, apiVersion, kind) = try expected.resolve(envelope.apiVersion, envelope.kind)
         do {
-            let read = try ProtobufDecoder.decode(body, envelope.raw, as: type, depthMax: InputLimits.depthMax)
+            // An update then compares its spec with the stored one as bytes.
+            let read = try ProtobufDecoder.decode(
+                body, envelope.raw, as: type, depthMax: InputLimits.depthMax, copiesParts: true)
             return DecodedObject(
                 object: read.message, apiVersion: apiVersion, kind: kind, issues: [], replacedField: read.replacedField)
         } catch {

@@ -6,8 +6,8 @@ struct CanonicalForm {
     private let plan = TranscodePlan.shared
 
     /// - Complexity: O(*n*), without allocations.
-    static func has(_ bytes: ByteCursor, _ type: MessageType) -> Bool {
-        !type.isCustom && CanonicalForm().isMessage(bytes, type.index, depth: 0)
+    static func has(_ bytes: ByteCursor, _ type: MessageType, depth: Int = 0) -> Bool {
+        !type.isCustom && CanonicalForm().isMessage(bytes, type.index, depth: depth)
     }
 
     private func isMessage(_ bytes: ByteCursor, _ type: Int, depth: Int) -> Bool {

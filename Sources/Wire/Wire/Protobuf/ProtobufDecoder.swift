@@ -9,6 +9,8 @@ struct ProtobufDecoder {
     /// All bytes, if messages in ``CanonicalForm`` may keep them.
     private let kept: [UInt8]?
     private var depthMax: Int = InputLimits.storedDepthMax
+    /// Whether the object's own fields stay encoded if they are in ``CanonicalForm``.
+    private var copiesParts: Bool = false
     /// The path of the first string that is not UTF-8.
     private var replaced: [String]?
 
@@ -27,7 +29,7 @@ struct ProtobufDecoder {
     /// - Returns: Also ``DecodedObject/replacedField``.
     static func decode(
         _ bytes: RawSpan, _ part: Range<Int>, as type: MessageType, omitting omitted: MessageType? = nil,
-        depthMax: Int = InputLimits.storedDepthMax
+        depthMax: Int = InputLimits.storedDepthMax, copiesParts: Bool = false
     ) throws(ProtobufError) -> (message: Message, replacedField: String?) {
         guard part.count <= InputLimits.storedBytesMax else {
             throw ProtobufError(.tooBig, at: InputLimits.storedBytesMax)
@@ -36,6 +38,7 @@ struct ProtobufDecoder {
             var message = MessageBuilder(type)
             var decoder = ProtobufDecoder(omitting: omitted)
             decoder.depthMax = depthMax
+            decoder.copiesParts = copiesParts
             try decoder.decode(cursor.subrange(part), into: &message, depth: 0)
             return (message.message, decoder.replaced?.joined(separator: "."))
         }
@@ -218,6 +221,9 @@ extension ProtobufDecoder {
             let range = try cursor.delimited(tag)
             if let kept, CanonicalForm.has(cursor.subrange(range), type) {
                 return .message(Message(kept, EncodedPart(type.index, range)))
+            }
+            if depth == 0, copiesParts, CanonicalForm.has(cursor.subrange(range), type, depth: 1) {
+                return .message(Message(cursor.array(range), EncodedPart(type.index, 0..<range.count)))
             }
             var message = MessageBuilder(type)
             try decode(cursor.subrange(range), into: &message, depth: depth + 1)

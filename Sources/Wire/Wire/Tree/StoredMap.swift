@@ -11,6 +11,10 @@ final class StoredMap: Sendable {
     private let bytes: [UInt8]
     private let range: Range<Int>
     private let parsed = AtomicLazyReference<Parsed>()
+    private let searchCount: Atomic<Int> = Atomic(0)
+
+    /// Parsing takes as long as so many searches.
+    private static let searchesMax: Int = 4
 
     /// The range must hold an object with members that ``FreeJSONReader`` accepts.
     init(_ bytes: [UInt8], _ range: Range<Int>) {
@@ -25,6 +29,21 @@ final class StoredMap: Sendable {
             preconditionFailure("the JSON of a stored map has been checked")
         }
         return map.entries
+    }
+
+    /// Returns the value of a key. The first few calls parse only that value.
+    func search(_ key: String) -> Value? {
+        guard parsed.load() == nil, searchCount.add(1, ordering: .relaxed).oldValue < Self.searchesMax else {
+            return ValueMap(self)[key]
+        }
+        do throws(JSONError) {
+            return try bytes.withCursor { (cursor) throws(JSONError) in
+                var syntax = JSONSyntax(cursor.subrange(range), depthMax: InputLimits.writtenDepthMax)
+                return try syntax.skipObject(finding: key).map { (place) throws(JSONError) in
+                    try Value(content: cursor.subrange(place))
+                }
+            }
+        } catch { preconditionFailure("the JSON of a stored map has been checked") }
     }
 
     func write(to writer: inout ByteWriter) { bytes.withCursor { writer.append($0, range) } }
@@ -45,6 +64,17 @@ final class StoredMap: Sendable {
 }
 
 extension JSONSyntax {
+    /// Moves past an object, and returns the place of the last value with a key.
+    fileprivate mutating func skipObject(finding key: String) throws(JSONError) -> Range<Int>? {
+        var found: Range<Int>?
+        try object { (syntax, name) throws(JSONError) in
+            let start: Int = syntax.cursor.position
+            try syntax.skipValue()
+            if syntax.has(key, at: name) { found = start..<syntax.cursor.position }
+        }
+        return found
+    }
+
     /// Moves past the next value if parsing it would give exactly `value`.
     fileprivate mutating func skip(_ value: Value) throws(JSONError) -> Bool {
         let kind = try kind()

@@ -13,6 +13,7 @@ final class Summaries: Sendable {
     let headers: VersionCache<ObjectHeader> = VersionCache(bytesMax: 4 << 20)
     /// The values of the fields that a selector names.
     let fields: VersionCache<[String]> = VersionCache(bytesMax: 16 << 20)
+    let createdFields: CreatedFields = CreatedFields()
     /// Of large Secrets.
     let secrets: VersionCache<SecretSummary> = VersionCache(bytesMax: 16 << 20)
 }

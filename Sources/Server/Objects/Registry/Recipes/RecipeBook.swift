@@ -34,6 +34,7 @@ final class RecipeBook: Sendable {
     private static let learningCost: Int = 8
     private static let creditMax: Int = 64 * learningCost
 
+    let misses: MissCounts = MissCounts()
     private let state: Mutex<State> = Mutex(State())
 
     func advice(for write: ScannedWrite, _ use: RecipeUse) -> Advice {

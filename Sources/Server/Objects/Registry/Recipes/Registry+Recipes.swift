@@ -10,17 +10,23 @@ extension Registry {
     /// - Throws: Errors of validating admission, quotas and the store.
     func followRecipe(_ operation: Operation) async throws(APIError) -> Outcome? {
         guard environment.recipeUse != .never, rehearsal == nil, case .store = storage,
+            RecipeKind.paths(of: operation) != nil
+        else { return nil }
+        let writer: MissCounts.Writer = MissCounts.Writer(of: operation)
+        guard environment.recipeUse == .always || recipes.misses.beginLookup(for: writer),
             let write = ScannedWrite(operation, self)
         else { return nil }
         switch recipes.advice(for: write, environment.recipeUse) {
         case .takeGeneralPath: return nil
         case .follow(let recipe):
+            recipes.misses.recordHit(for: writer)
             let outcome: Outcome? = try await follow(recipe, write, operation)
             if case .some = outcome { recipes.countFollowed() }
             return outcome
         case .learn:
             guard let recipe = await Recipe(for: write, operation, self) else { return nil }
             recipes.add(recipe, generation: write.generation)
+            recipes.misses.recordHit(for: writer)
             return try await follow(recipe, write, operation)
         }
     }

@@ -83,7 +83,9 @@ public struct JSONPath: Hashable, Sendable {
         switch (step, value) {
         case (.constant(let constant), _): return [constant]
         case (_, .null): return []
-        case (.field(let name), .map(let map)): return map[name].map { [$0] } ?? []
+        case (.field(let name), .map(let map)):
+            let found: Value? = if let stored = map.stored { stored.search(name) } else { map[name] }
+            return found.map { [$0] } ?? []
         case (.field, _): return []
         case (.wildcard, _): return children(of: value)
         case (.descent, _): return descendants(of: value)
