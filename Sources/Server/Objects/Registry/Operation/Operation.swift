@@ -10,47 +10,155 @@ public struct Operation: Sendable {
         case get, list, watch, create, update, patch, delete, deletecollection
     }
 
-    public var caller: UserInfo
-    public let verb: Verb
+    private struct Fields: Sendable {
+        var caller: UserInfo
+        let verb: Verb
+        var type: MessageType
+        var resource: Resource
+        var definition: ResourceDefinition?
+        var subresource: Resource.Subresource?
+        var namespace: String?
+        var name: String?
+        var body: Body = .none
+        var list: ListParameters = ListParameters()
+        var write: WriteParameters = WriteParameters()
+        var channel: Channel = .direct
+        var isRetry: Bool = false
+        var wantsJSON: Bool = false
+        var conversion: Conversion?
+        var slot: (any RequestSlot)?
+        var audit: (any OperationAudit)?
+        var webhookTime: WaitingTime?
+        var batch: AtomicBatch?
+        var deferred: DeferredWrite?
+        var authorizedAt: Revision?
+        var authorizedAs: AuthorizedRequest?
+        var watchFault: (@Sendable ([WatchSession.Item]) async -> [WatchSession.Item])?
+        var receipt: WriteReceipt?
+        var warnings: Warnings = Warnings()
+    }
+
+    /// Many steps of a request keep the operation, and few change it.
+    private var shared: CopyOnWrite<Fields>
+
+    private var fields: Fields {
+        _read { yield shared.value }
+        _modify { yield &shared.value }
+    }
+
+    public var caller: UserInfo {
+        get { fields.caller }
+        set { fields.caller = newValue }
+    }
+    public var verb: Verb { fields.verb }
     /// The type of the resource's objects, also for a subresource.
-    public var type: MessageType
-    public var resource: Resource
+    public var type: MessageType {
+        get { fields.type }
+        set { fields.type = newValue }
+    }
+    public var resource: Resource {
+        get { fields.resource }
+        set { fields.resource = newValue }
+    }
     /// The definition of the resource. Nil for operations on built-in kinds by components of this process.
-    package var definition: ResourceDefinition?
-    public var subresource: Resource.Subresource?
+    package var definition: ResourceDefinition? {
+        get { fields.definition }
+        set { fields.definition = newValue }
+    }
+    public var subresource: Resource.Subresource? {
+        get { fields.subresource }
+        set { fields.subresource = newValue }
+    }
     /// Nil for cluster-scoped resources, and for lists over all namespaces.
-    public var namespace: String?
-    public var name: String?
-    public var body = Body.none
-    public var list = ListParameters()
-    public var write = WriteParameters()
-    package var channel: Channel = .direct
+    public var namespace: String? {
+        get { fields.namespace }
+        set { fields.namespace = newValue }
+    }
+    public var name: String? {
+        get { fields.name }
+        set { fields.name = newValue }
+    }
+    public var body: Body {
+        get { fields.body }
+        set { fields.body = newValue }
+    }
+    public var list: ListParameters {
+        _read { yield fields.list }
+        _modify { yield &fields.list }
+    }
+    public var write: WriteParameters {
+        _read { yield fields.write }
+        _modify { yield &fields.write }
+    }
+    package var channel: Channel {
+        get { fields.channel }
+        set { fields.channel = newValue }
+    }
     /// Whether its object has changed during an earlier attempt.
-    var isRetry: Bool = false
+    var isRetry: Bool {
+        get { fields.isRetry }
+        set { fields.isRetry = newValue }
+    }
     /// Whether the response or its audit event has the whole object in JSON.
-    package var wantsJSON: Bool = false
+    package var wantsJSON: Bool {
+        get { fields.wantsJSON }
+        set { fields.wantsJSON = newValue }
+    }
     /// The conversion to the served type, if the objects are stored as another kind.
-    var conversion: Conversion?
+    var conversion: Conversion? {
+        get { fields.conversion }
+        set { fields.conversion = newValue }
+    }
     /// The place of the request among those in flight; nil if it does not count.
-    package var slot: (any RequestSlot)?
+    package var slot: (any RequestSlot)? {
+        get { fields.slot }
+        set { fields.slot = newValue }
+    }
     /// Nil if the request is not logged.
-    package var audit: (any OperationAudit)?
+    package var audit: (any OperationAudit)? {
+        get { fields.audit }
+        set { fields.audit = newValue }
+    }
     /// Nil if metrics do not count the request.
-    package var webhookTime: WaitingTime?
+    package var webhookTime: WaitingTime? {
+        get { fields.webhookTime }
+        set { fields.webhookTime = newValue }
+    }
     /// The atomic batch that the operation belongs to; nil if it is executed alone.
-    package var batch: AtomicBatch?
+    package var batch: AtomicBatch? {
+        get { fields.batch }
+        set { fields.batch = newValue }
+    }
     /// Takes its last write; nil if it waits for that. The operations that it causes always wait.
-    package var deferred: DeferredWrite?
+    package var deferred: DeferredWrite? {
+        get { fields.deferred }
+        set { fields.deferred = newValue }
+    }
     /// The store's revision before a change was authorized; nil if the caller's rights depend on no namespace.
-    package var authorizedAt: Revision?
+    package var authorizedAt: Revision? {
+        get { fields.authorizedAt }
+        set { fields.authorizedAt = newValue }
+    }
     /// What was authorized then; nil if it is this operation.
-    var authorizedAs: AuthorizedRequest?
+    var authorizedAs: AuthorizedRequest? {
+        get { fields.authorizedAs }
+        set { fields.authorizedAs = newValue }
+    }
     /// For a watch: delays or replaces its items, as a fault for tests.
-    package var watchFault: (@Sendable ([WatchSession.Item]) async -> [WatchSession.Item])?
+    package var watchFault: (@Sendable ([WatchSession.Item]) async -> [WatchSession.Item])? {
+        get { fields.watchFault }
+        set { fields.watchFault = newValue }
+    }
     /// Nil outside of test clusters.
-    package var receipt: WriteReceipt?
+    package var receipt: WriteReceipt? {
+        get { fields.receipt }
+        set { fields.receipt = newValue }
+    }
     /// Receives problems that are accepted.
-    public package(set) var warnings = Warnings()
+    public package(set) var warnings: Warnings {
+        get { fields.warnings }
+        set { fields.warnings = newValue }
+    }
 
     public enum Body: Sendable {
         case none
@@ -78,13 +186,10 @@ public struct Operation: Sendable {
         caller: UserInfo, verb: Verb, type: MessageType, resource: Resource,
         subresource: Resource.Subresource? = nil, namespace: String? = nil, name: String? = nil
     ) {
-        self.caller = caller
-        self.verb = verb
-        self.type = type
-        self.resource = resource
-        self.subresource = subresource
-        self.namespace = namespace
-        self.name = name
+        shared = CopyOnWrite(
+            Fields(
+                caller: caller, verb: verb, type: type, resource: resource, subresource: subresource,
+                namespace: namespace, name: name))
     }
 
     /// Returns another operation on the same objects that this one causes. It has no subresource, parameters or body.
