@@ -18,7 +18,7 @@ public final class ObjectEvent: Sendable {
     /// The object before the change; nil for a new one.
     let previous: [UInt8]?
     let namespace: String
-    /// As ``EncodedObject/isCanonical``, of ``object``.
+    /// As ``EncodedObject/isCanonical``, of ``object``, or of ``previous`` after a deletion.
     private let isCanonical: Bool
     /// Of ``object``, or of ``previous`` after a deletion.
     private let json: SharedJSON?
@@ -115,7 +115,7 @@ public final class ObjectEvent: Sendable {
     public func shown(as event: EventType) -> EncodedObject {
         let bytes = event == .deleted ? previous ?? object : object
         var shown = EncodedObject(type: type, bytes: bytes ?? [], revision: revision)
-        shown.isCanonical = isCanonical && event != .deleted && object != nil
+        shown.isCanonical = isCanonical && (event != .deleted || object == nil)
         if event != .deleted || object == nil { shown.json = json }
         return shown
     }

@@ -308,7 +308,14 @@ package final class WatchHub: Sendable {
         return ObjectEvent(
             type: subject.type, subject: subject.id, revision: change.revision,
             namespace: namespace(key, subject.type, collection: name), object: object, previous: previous,
-            isCanonical: isCanonical, json: wasUnreadable ? nil : own?.json)
+            isCanonical: change.isDelete ? !wasUnreadable && wasCanonical(before: change, subject.type) : isCanonical,
+            json: wasUnreadable ? nil : own?.json)
+    }
+
+    private func wasCanonical(before change: WatchEvent, _ type: MessageType) -> Bool {
+        guard let replaced = change.previous else { return false }
+        let known: Readability = readability
+        return replaced.withValue { known.isCanonical($0, as: type, replaced.modRevision, readAt: nil) }
     }
 
     /// Returns the version before a new change; nil if there is none, or it cannot be read.
@@ -409,13 +416,15 @@ extension WatchHub {
         _ object: EncodedObject, at key: [UInt8], to storage: ObjectStorage,
         _ write: () async throws(StoreError) -> Result
     ) async throws(StoreError) -> Result {
+        var object: EncodedObject = object
+        // It may have a provisional revision.
+        if case .batch = storage { object.json = nil }
         let place = try beginWriting(object, at: key)
         defer {
-            // A batch keeps none, since its objects may have JSON with a provisional revision.
-            if case .deferred = storage {
-                storage.whenSettled { [self] in endWriting(at: place) }
-            } else {
+            if case .store = storage {
                 endWriting(at: place)
+            } else {
+                storage.whenSettled { [self] in endWriting(at: place) }
             }
         }
         return try await write()
