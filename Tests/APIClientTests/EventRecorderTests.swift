@@ -53,6 +53,30 @@ struct EventRecorderTests {
         #expect(combined.count == 16)
     }
 
+    @Test("keeps a burst that is larger than Kubernetes' queues, and the times of its events")
+    func burst() async {
+        let recorded = time.now.wholeSeconds
+        for number in 0..<2100 { recorder.record(note("Tested", about: "web-\(number)")) }
+        time.advance(by: .seconds(30))
+        let task = Task { await recorder.run() }
+        #expect(await eventually { events.count == 2100 })
+        task.cancel()
+        #expect(events.allSatisfy { $0.firstTimestamp == recorded })
+    }
+
+    @Test("drops the newest events when 16 MiB are waiting")
+    func full() async {
+        let long = String(repeating: "x", count: 16 << 10)
+        for _ in 0..<1024 { recorder.record(note("Tested", long)) }
+        recorder.record(note("Dropped", about: "other"))
+        let task = Task { await recorder.run() }
+        #expect(await eventually { !events.isEmpty })
+        recorder.record(note("Kept", about: "other"))
+        #expect(await eventually { events.contains { $0.reason == "Kept" } })
+        task.cancel()
+        #expect(!events.contains { $0.reason == "Dropped" })
+    }
+
     @Test("writes a repeated event anew if somebody has deleted it")
     func deleted() async throws {
         let task = Task { await recorder.run() }

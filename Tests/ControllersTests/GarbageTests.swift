@@ -50,6 +50,34 @@ struct GarbageTests {
         #expect(!isSameStill)
     }
 
+    @Test("of a cascade gets no other work until it is removed, or listed again", arguments: [false, true])
+    func cascade(isListed: Bool) throws {
+        let (jobs, pods) = (BatchV1.Job.messageType, CoreV1.Pod.messageType)
+        var job = MetaV1.ObjectMeta { ($0.namespace, $0.name, $0.uid, $0.resourceVersion) = ("a", "j", "job", "1") }
+        let pod = MetaV1.ObjectMeta {
+            ($0.namespace, $0.name, $0.uid, $0.resourceVersion) = ("a", "p", "pod", "2")
+            $0.ownerReferences = [
+                MetaV1.OwnerReference { ($0.apiVersion, $0.kind, $0.name, $0.uid) = ("batch/v1", "Job", "j", "job") }
+            ]
+        }
+        var graph = OwnerGraph()
+        _ = graph.put(jobs, job)
+        var tasks = graph.put(pods, pod)
+        #expect(!tasks.contains(where: graph.mayNeedWork))
+        let claims = [graph.claimCascade(from: "job"), graph.claimCascade(from: "job")]
+        #expect(claims.map { $0?.pods.map(\.uid) } == [["pod"], nil])
+        (job.resourceVersion, job.deletionTimestamp) = ("3", Timestamp(seconds: 1))
+        job.finalizers = [OwnerGraph.Node.foreground]
+        tasks = graph.put(jobs, job)
+        #expect(tasks.count == 2 && !tasks.contains(where: graph.mayNeedWork))
+        if isListed {
+            graph.beginList(of: pods)
+            #expect(graph.evaluate("pod") == .delete(.background))
+        }
+        _ = graph.remove("job") + graph.remove("pod")
+        #expect(graph.isEmpty)
+    }
+
     @Test("leaves nothing in the graph when it and its owner are deleted")
     func deleted() {
         var graph = OwnerGraph()

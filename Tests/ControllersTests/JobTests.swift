@@ -15,6 +15,29 @@ struct JobTests {
         #expect(world.lines == example.expected)
     }
 
+    @Test("is not reconciled for the binding and the start of a pod, but for all that it counts")
+    func podUpdates() {
+        let job = BatchV1.Job { $0.spec.selector = MetaV1.LabelSelector { $0.matchLabels = ["job": "j"] } }
+        let pod = CoreV1.Pod {
+            $0.metadata.labels = ["job": "j"]
+            $0.metadata.finalizers = [JobPodKey.finalizer]
+            $0.status.phase = "Pending"
+        }
+        func isAlike(_ change: (inout CoreV1.Pod) -> Void) -> Bool {
+            var new = pod
+            change(&new)
+            return job.decidesAlike(for: pod, new)
+        }
+        #expect(isAlike { ($0.spec.nodeName, $0.metadata.labels["topology.kubernetes.io/zone"]) = ("n1", "a") })
+        #expect(isAlike { $0.status.podIP = "10.0.0.1" })
+        #expect(!isAlike { $0.metadata.labels["job"] = "other" })
+        #expect(!isAlike { $0.metadata.finalizers = [] })
+        #expect(!isAlike { $0.metadata.deletionTimestamp = Timestamp(seconds: 1) })
+        #expect(!isAlike { $0.status.phase = "Failed" })
+        #expect(!isAlike { $0.status.conditions = [CoreV1.PodCondition { ($0.type, $0.status) = ("Ready", "True") }] })
+        #expect(!isAlike { $0.status.initContainerStatuses = [CoreV1.ContainerStatus { $0.restartCount = 1 }] })
+    }
+
     @Test("its pods know their index")
     func indexedPod() {
         var job = BatchV1.Job()

@@ -692,7 +692,7 @@ struct PermissionTests {
 
 extension RealAPI {
     /// Whether a namespace has what controllers put into each.
-    fileprivate func isPrepared(_ namespace: String) async throws -> Bool {
+    func isPrepared(_ namespace: String) async throws -> Bool {
         let account = try await find(CoreV1.ServiceAccount.self, "default", in: namespace)
         let certificates = try await find(CoreV1.ConfigMap.self, "kube-root-ca.crt", in: namespace)
         return account != nil && certificates != nil

@@ -189,12 +189,20 @@ final class Audit: Sendable {
     private struct Record {
         var writers: Set<String> = []
         var refusals: Set<String> = []
+        var transactions: [[String]] = []
     }
 
     private let record = Mutex(Record())
 
     var writers: Set<String> { record.withLock { $0.writers } }
     var refusals: [String] { record.withLock { $0.refusals.sorted() } }
+
+    /// The successful writes of each stored transaction, without those of events.
+    var transactions: [[String]] { record.withLock { $0.transactions } }
+
+    fileprivate func note(transaction writes: [String]) {
+        record.withLock { if !writes.isEmpty { $0.transactions.append(writes) } }
+    }
 
     fileprivate func note(_ user: String, _ failure: APIError?, isWrite: Bool) {
         record.withLock { record in
@@ -212,11 +220,28 @@ private struct AuditedClient: APIClient {
     let user: String
     let audit: Audit
 
+    private final class Writes: Sendable { let all = Mutex<[String]>([]) }
+
+    @TaskLocal private static var ofTransaction: Writes?
+
+    func transaction(_ work: () async -> Void) async -> StoredVersions? {
+        let writes = Writes()
+        let versions = await Self.$ofTransaction.withValue(writes) { await client.transaction(work) }
+        if versions != nil { audit.note(transaction: writes.all.withLock { $0 }) }
+        return versions
+    }
+
     private func audited<Answer: Sendable>(
-        isWrite: Bool = false, _ call: () async throws(APIError) -> Answer
+        write: (verb: String, address: ResourceAddress)? = nil, _ call: () async throws(APIError) -> Answer
     ) async throws(APIError) -> Answer {
+        let isWrite = write.map { !$0.address.isOfEvents } ?? false
         do throws(APIError) {
             let answer = try await call()
+            if let write, isWrite, let account = user.split(separator: ":").last {
+                Self.ofTransaction?.all.withLock {
+                    $0.append("\(account) \(write.verb) \(write.address.resource.name)")
+                }
+            }
             audit.note(user, nil, isWrite: isWrite)
             return answer
         } catch {
@@ -248,7 +273,7 @@ private struct AuditedClient: APIClient {
     func create(
         _ object: Message, at address: ResourceAddress, _ options: WriteOptions
     ) async throws(APIError) -> Message {
-        try await audited(isWrite: !address.isOfEvents) { () async throws(APIError) in
+        try await audited(write: ("create", address)) { () async throws(APIError) in
             try await client.create(object, at: address, options)
         }
     }
@@ -256,7 +281,7 @@ private struct AuditedClient: APIClient {
     func update(
         _ object: Message, at address: ResourceAddress, _ options: WriteOptions
     ) async throws(APIError) -> Message {
-        try await audited(isWrite: !address.isOfEvents) { () async throws(APIError) in
+        try await audited(write: ("update", address)) { () async throws(APIError) in
             try await client.update(object, at: address, options)
         }
     }
@@ -264,7 +289,7 @@ private struct AuditedClient: APIClient {
     func patch(
         _ address: ResourceAddress, _ patch: Patch, _ options: WriteOptions
     ) async throws(APIError) -> Message {
-        try await audited(isWrite: true) { () async throws(APIError) in
+        try await audited(write: ("patch", address)) { () async throws(APIError) in
             try await client.patch(address, patch, options)
         }
     }
@@ -272,7 +297,7 @@ private struct AuditedClient: APIClient {
     func delete(
         _ address: ResourceAddress, _ options: DeleteOptions
     ) async throws(APIError) -> Message {
-        try await audited(isWrite: true) { () async throws(APIError) in
+        try await audited(write: ("delete", address)) { () async throws(APIError) in
             try await client.delete(address, options)
         }
     }
@@ -280,7 +305,7 @@ private struct AuditedClient: APIClient {
     func deleteCollection(
         _ address: ResourceAddress, _ options: DeleteOptions, _ selection: ListOptions
     ) async throws(APIError) {
-        try await audited(isWrite: true) { () async throws(APIError) in
+        try await audited(write: ("delete", address)) { () async throws(APIError) in
             try await client.deleteCollection(address, options, selection)
         }
     }

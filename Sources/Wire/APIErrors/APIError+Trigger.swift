@@ -22,6 +22,8 @@ extension APIError {
         case quota
         /// No served resource has the object's kind.
         case unknownKind
+        /// The request has not begun, because it cannot be part of a transaction.
+        case transaction
     }
 
     public func triggered(by trigger: Trigger) -> APIError {

@@ -140,6 +140,12 @@ struct FaultyClient: APIClient {
         throw .noResponse("the connection was lost")
     }
 
+    func transaction(_ work: () async -> Void) async -> StoredVersions? {
+        faults.count(calls: 1)
+        defer { faults.count(calls: -1) }
+        return await client.transaction(work)
+    }
+
     func get(_ address: ResourceAddress) async throws(APIError) -> Message {
         _ = faults.world.count(address)
         return try await counted { () async throws(APIError) in try await client.get(address) }

@@ -9,7 +9,7 @@ extension Story {
 
     static let ordinary = [
         replacedVolume, replacedNode, eviction, statefulSet, daemonSet, cronJob, replacedJob, rollout, templates,
-        deletedNamespace,
+        deletedNamespace, expiredJobs,
     ]
 
     static let containers = "containers: [{name: c, image: example.com/c:1}]"
@@ -149,6 +149,16 @@ extension Story {
             },
             Step { try await $0.all(BatchV1.Job.self).first?.status.conditions.findTrue("Complete") != nil },
             Step { try await $0.all(CoreV1.Pod.self).allSatisfy { $0.metadata.label("old") == nil } },
+        ])
+
+    private static let expiredJobs = Story(
+        namespace: "expired-jobs",
+        objects: [1, 2].map { count in
+            let counts = "completions: \(count), parallelism: \(count), ttlSecondsAfterFinished: \(5 * count - 5)"
+            return object("batch/v1", "Job", "j\(count)", "spec: {\(counts), \(jobSpec(labels: "ends: soon"))}")
+        },
+        steps: [
+            Step { try await $0.all(BatchV1.Job.self).isEmpty }, Step { try await $0.all(CoreV1.Pod.self).isEmpty },
         ])
 
     private static let rollout = Story(

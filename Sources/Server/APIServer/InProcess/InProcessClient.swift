@@ -13,6 +13,8 @@ public struct InProcessClient: APIClient {
     private let server: APIServer
     private let identity: UserInfo
 
+    @TaskLocal private static var joined: ComponentTransaction?
+
     public init(server: APIServer, as identity: UserInfo) {
         self.server = server
         self.identity = identity
@@ -98,6 +100,13 @@ public struct InProcessClient: APIClient {
         try await server.read(path, as: identity)
     }
 
+    public func transaction(_ work: () async -> Void) async -> StoredVersions? {
+        guard let transaction = server.beginTransaction() else { return nil }
+        await Self.$joined.withValue(transaction) { await work() }
+        guard let revisions = await server.commit(transaction) else { return nil }
+        return StoredVersions { ResourceVersion(revisions[Revision(Int64(clamping: $0.revision))]) }
+    }
+
     /// Returns a client of the extension API server that has the resource; nil if this server has it.
     private func remote(_ address: ResourceAddress) -> RESTClient<AggregatedAPIs>? {
         server.isAggregated(address.type) ? RESTClient(AggregatedAPIs(server: server, identity: identity)) : nil
@@ -128,7 +137,11 @@ public struct InProcessClient: APIClient {
     private func tree(
         _ operation: Operation, _ options: WriteOptions = WriteOptions()
     ) async throws(APIError) -> Message {
-        switch try await server.execute(operation) {
+        let outcome: Outcome =
+            if let joined = Self.joined { try await server.execute(operation, in: joined) } else {
+                try await server.execute(operation)
+            }
+        switch outcome {
         case .object(let object, _):
             return options.returnsMetadata ? try StoredObject(object).metadataTree() : try object.tree()
         case .tree(let tree, _): return tree

@@ -2,7 +2,6 @@ import APIClient
 import APIErrors
 import Kubernetes
 import Logging
-import Synchronization
 import Wire
 
 /// Deletes objects whose owners are gone, and executes the deletion policies `Foreground` and `Orphan`.
@@ -59,7 +58,9 @@ public struct GarbageCollector: Controller {
                 await areComplete.wait()
                 waits.cancelAll()
             }
+            context.cascades.use(self)
             await tasks.run(count: Self.workers) { task in await work(on: task) }
+            context.cascades.use(nil)
             group.cancelAll()
         }
     }
@@ -137,13 +138,15 @@ public struct GarbageCollector: Controller {
                         state.markAbsent(owner, asked: began)
                     }
                 }
-            case .delete(let propagation): return try await delete(uid, node, propagation)
+            case .delete(let propagation):
+                _ = try await delete(uid, node, propagation)
+                return
             case .forget(let owners):
-                return try await change(node, uid) { $0.removeOwners(owners) }
+                try await change(node, uid) { $0.removeOwners(owners) }
+                return
             case .release:
-                return try await change(node, uid) { object in
-                    object.objectMeta.finalizers.removeAll { $0 == OwnerGraph.Node.foreground }
-                }
+                _ = try await release(uid, node)
+                return
             case .examine(let dependent): return tasks.add(state.queued(.examine(dependent)))
             }
         }
@@ -151,10 +154,47 @@ public struct GarbageCollector: Controller {
 
     private func delete(
         _ uid: String, _ node: OwnerGraph.Node, _ propagation: DeleteOptions.Propagation
-    ) async throws(APIError) {
+    ) async throws(APIError) -> Message {
         let options = DeleteOptions(
             uid: uid, resourceVersion: node.resourceVersion, propagation: propagation)
-        _ = try await context.client.delete(node.address, options)
+        return try await context.client.delete(node.address, options)
+    }
+
+    /// Ends the wait of an owner for its dependents.
+    private func release(_ uid: String, _ node: OwnerGraph.Node) async throws(APIError) -> Message? {
+        try await change(node, uid) { object in
+            object.objectMeta.finalizers.removeAll { $0 == OwnerGraph.Node.foreground }
+        }
+    }
+
+    /// Runs the foreground deletion of an object. If it is a Job with few pods, their deletions and its removal are
+    /// stored in the same transaction.
+    func cascade(from uid: String, _ deletion: () async throws(APIError) -> Void) async throws(APIError) {
+        guard let cascade = state.claimCascade(from: uid) else { return try await deletion() }
+        var removed: Set<String> = []
+        defer {
+            let left: [String] = ([uid] + cascade.pods.map(\.uid)).filter { !removed.contains($0) }
+            state.release(left)
+            for uid in left { tasks.add(state.queued(.examine(uid))) }
+        }
+        var provisional: Set<String> = []
+        let sent = try await context.client.send(deletion) { provisional = await remove(cascade) }
+        if sent.versions != nil { removed = provisional }
+    }
+
+    /// Returns the uids of the removed objects. A worker repeats a request that fails, and reports its error.
+    private func remove(_ cascade: Cascade) async -> Set<String> {
+        var removed: Set<String> = []
+        for pod in cascade.pods {
+            guard let last = try? await delete(pod.uid, pod.node, pod.propagation),
+                CoreV1.Pod(last)?.isBeingRemoved == true
+            else { return removed }
+            removed.insert(pod.uid)
+        }
+        if let last = try? await release(cascade.uid, cascade.job), last.objectMeta.finalizers.isEmpty {
+            removed.insert(cascade.uid)
+        }
+        return removed
     }
 
     /// Returns whether the owner that a reference names exists on the server.
@@ -189,15 +229,18 @@ public struct GarbageCollector: Controller {
     }
 
     /// Updates the current object with this uid. Does nothing if another object has its name now.
+    ///
+    /// - Returns: The result of the update; nil without one.
+    @discardableResult
     private func change(
         _ node: OwnerGraph.Node, _ uid: String, _ body: @Sendable (inout Message) -> Void
-    ) async throws(APIError) {
+    ) async throws(APIError) -> Message? {
         let object = try await context.client.get(node.address)
-        guard object.objectMeta.uid == uid else { return }
+        guard object.objectMeta.uid == uid else { return nil }
         var changed = object
         body(&changed)
-        guard changed != object else { return }
-        _ = try await context.client.update(changed, at: node.address, WriteOptions())
+        guard changed != object else { return nil }
+        return try await context.client.update(changed, at: node.address, WriteOptions())
     }
 }
 
@@ -205,119 +248,11 @@ extension OwnerGraph.Node {
     var address: ResourceAddress {
         ResourceAddress(type, namespace: key.namespace, name: key.name)
     }
-
-    fileprivate func misplacement(
-        of owner: MetaV1.OwnerReference, _ uid: String
-    ) -> EventNote {
-        let reference = CoreV1.ObjectReference {
-            $0.kind = type.kind
-            $0.apiVersion = type.apiVersion
-            $0.namespace = key.namespace
-            $0.name = key.name
-            $0.uid = uid
-        }
-        let place = "namespace: \(key.namespace), name: \(owner.name), uid: \(owner.uid)"
-        return EventNote(
-            .warning, about: reference, "OwnerRefInvalidNamespace",
-            "ownerRef [\(owner.apiVersion)/\(owner.kind), \(place)] does not exist in namespace "
-                + "\"\(key.namespace)\"")
-    }
 }
 
 extension Message {
     fileprivate mutating func removeOwners(_ uids: [String]) {
         let uids = Set(uids)
         objectMeta.ownerReferences.removeAll { uids.contains($0.uid) }
-    }
-}
-
-/// The graph, shared by the watches and the workers.
-private final class GraphState: Sendable {
-    private let graph = Mutex(OwnerGraph())
-
-    func apply(
-        _ effect: ReflectorState.Effect, _ type: MessageType
-    ) throws(APIError) -> [OwnerGraph.Task] {
-        switch effect {
-        case .page(let objects, let isFirst, let revision):
-            var tasks: [OwnerGraph.Task] = []
-            if isFirst { graph.withLock { $0.beginList(of: type) } }
-            for object in objects {
-                let metadata = try object.metadata()
-                tasks += graph.withLock { $0.put(type, metadata) }
-            }
-            if revision != nil { tasks += graph.withLock { $0.endList(of: type) } }
-            return tasks
-        case .put(let object):
-            let mark = MetadataMark(object)
-            if let mark, graph.withLock({ $0.touch(type, mark, at: object.resourceVersion) }) { return [] }
-            let metadata = try object.metadata()
-            return graph.withLock { $0.put(type, metadata, mark) }
-        case .remove(let object):
-            let uid = try object.metadata().uid
-            return graph.withLock { $0.remove(uid) }
-        case .advance: return []
-        }
-    }
-
-    func setKind(_ types: [MessageType], _ name: String) -> [OwnerGraph.Task] {
-        graph.withLock { $0.setKind(types, name) }
-    }
-
-    func forget(_ type: MessageType) -> [OwnerGraph.Task] {
-        graph.withLock { $0.forget(type) }
-    }
-
-    func wasDeleted(_ uid: String) -> Bool { graph.withLock { $0.deleted[uid] != nil } }
-
-    func evaluate(_ uid: String, _ existing: Set<OwnerAddress>, _ missing: Set<OwnerAddress>) -> (
-        OwnerGraph.Node, Verdict
-    )? {
-        graph.withLock { graph in
-            graph.node(uid).map { ($0, graph.evaluate(uid, existing: existing, missing: missing)) }
-        }
-    }
-
-    /// Warnings about owners in namespaces that the object cannot refer to.
-    func misplacements(of uid: String) -> [EventNote] {
-        graph.withLock { graph in
-            let owners = graph.misplacedOwners(of: uid)
-            return graph.node(uid).map { node in owners.map { node.misplacement(of: $0, uid) } }
-                ?? []
-        }
-    }
-
-    func family(_ uid: String) -> (OwnerGraph.Node, [(String, OwnerGraph.Node)])? {
-        graph.withLock { graph in
-            guard let node = graph.node(uid) else { return nil }
-            let dependents = graph.dependents(of: uid).compactMap { uid in
-                graph.node(uid).map { (uid, $0) }
-            }
-            return (node, dependents)
-        }
-    }
-
-    func queued(_ task: OwnerGraph.Task) -> QueuedTask {
-        QueuedTask(task: task, queueNamespace: graph.withLock { $0.node(task.subject.name)?.key.namespace ?? "" })
-    }
-
-    var clock: Int { graph.withLock { $0.clock } }
-
-    func markAbsent(_ owner: OwnerAddress, asked: Int) { graph.withLock { $0.markAbsent(owner, asked: asked) } }
-}
-
-/// A task with the namespace of its object.
-private struct QueuedTask: WorkKey {
-    let task: OwnerGraph.Task
-    let queueNamespace: String
-
-    var subject: ObjectKey { task.subject }
-}
-
-extension OwnerGraph.Task {
-    var subject: ObjectKey {
-        switch self {
-        case .examine(let uid), .orphan(let uid): ObjectKey(name: uid)
-        }
     }
 }

@@ -37,6 +37,8 @@ struct OwnerGraph: Sendable {
     /// Kinds that are not built in. Owners may be of these kinds.
     private(set) var customTypes = CustomTypes()
     private(set) var deleted = DeletedOwners()
+    /// The objects that a ``Cascade`` removes. They need no other work.
+    var claimed: Set<String> = []
     private var nodes: [String: Node] = [:]
     private var dependents: [String: Set<String>] = [:]
     /// The objects with owners of a kind that is not built in.
@@ -78,6 +80,7 @@ struct OwnerGraph: Sendable {
     /// Whether nothing is left of the objects that were added.
     var isEmpty: Bool {
         nodes.isEmpty && dependents.isEmpty && dependentsByKind.isEmpty && recentOwners.count == 0 && uidsByType.isEmpty
+            && claimed.isEmpty
     }
 
     func node(_ uid: String) -> Node? { nodes[uid] }
@@ -105,6 +108,14 @@ struct OwnerGraph: Sendable {
             reported.insert((), for: reference, bytes: uid.utf8.count + 32)
             return true
         }
+    }
+
+    /// Returns false for a task that would find nothing to do in the present graph.
+    func mayNeedWork(_ task: Task) -> Bool {
+        guard case .examine(let uid) = task, let node = node(uid) else { return true }
+        if claimed.contains(uid) { return false }
+        return node.isDeletedInForeground || node.owners.contains { isMisplaced($0, of: node) }
+            || evaluate(uid) != .leave
     }
 
     private func isMisplaced(_ owner: MetaV1.OwnerReference, of node: Node) -> Bool {
@@ -215,6 +226,7 @@ struct OwnerGraph: Sendable {
     private mutating func forget(_ uid: String) -> [Task] {
         guard let node = nodes.removeValue(forKey: uid) else { return [] }
         unindex(uid, node)
+        claimed.remove(uid)
         var tasks = dependents(of: uid).map(Task.examine)
         for owner in node.owners {
             unlink(uid, from: owner)
@@ -231,7 +243,13 @@ struct OwnerGraph: Sendable {
     }
 
     /// Starts a list of a type. Its objects are added with `put`.
-    mutating func beginList(of type: MessageType) { unlisted[type] = Set((uidsByType[type] ?? [:]).values) }
+    mutating func beginList(of type: MessageType) {
+        unlisted[type] = Set((uidsByType[type] ?? [:]).values)
+        // The list may have an object that was removed and undeleted meanwhile.
+        claimed = claimed.filter { nodes[$0]?.type !== type }
+    }
+
+    func isListing(_ type: MessageType) -> Bool { unlisted[type] != nil }
 
     /// Ends a list of a type. Objects that it did not return are removed.
     mutating func endList(of type: MessageType) -> [Task] {

@@ -20,9 +20,13 @@ enum Verdict: Hashable, Sendable {
 extension OwnerGraph {
     /// Decides what to do with the object of a uid.
     ///
-    /// - Parameter existing: Owners that the server has confirmed to exist.
-    func evaluate(_ uid: String, existing: Set<OwnerAddress> = [], missing: Set<OwnerAddress> = []) -> Verdict {
-        guard let node = node(uid) else { return .leave }
+    /// - Parameters:
+    ///   - existing: Owners that the server has confirmed to exist.
+    ///   - doomed: The uid of an owner to regard as deleted in the foreground.
+    func evaluate(
+        _ uid: String, existing: Set<OwnerAddress> = [], missing: Set<OwnerAddress> = [], doomed: String? = nil
+    ) -> Verdict {
+        guard let node = node(uid), !claimed.contains(uid) else { return .leave }
         if node.isDeletedInForeground { return evaluateDependents(of: uid) }
         guard !node.isBeingDeleted, !node.owners.isEmpty else { return .leave }
         var lost: [String] = []
@@ -35,6 +39,7 @@ extension OwnerGraph {
             switch fate(of: address, for: node, existing) {
             case .unknown where !missing.contains(address): unknown.append(address)
             case .gone, .unknown: lost.append(owner.uid)
+            case .solid where owner.uid == doomed: waiting.append(owner.uid)
             case .waiting: waiting.append(owner.uid)
             case .solid: break
             }

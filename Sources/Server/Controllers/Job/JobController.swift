@@ -33,7 +33,15 @@ public struct JobController: Controller {
         pods.objects.addIndex(.unsettledPodsOfJob)
         pods.objects.addIndex(.failedPodsOfJob)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
-        loop.reconciles(pods.owners).measuresProgress { [jobs = pods.owners] key in
+        loop.reconciles(pods.owners) { change in
+            // The reconcile for the change that ends a Job has cleaned up.
+            [change.old ?? change.object, change.object].contains { !BatchV1.Job(unchecked: $0).isFinished }
+        }
+        loop.ignoresUpdates(of: CoreV1.Pod.self) { [jobs = pods.owners] old, new in
+            guard let key = new.tree.controller(of: BatchV1.Job.messageType) else { return false }
+            return jobs.view(BatchV1.Job.self, key)?.decidesAlike(for: old, new) ?? false
+        }
+        loop.measuresProgress { [jobs = pods.owners] key in
             jobs.view(BatchV1.Job.self, key).map { job in
                 let uncounted = job.status.uncountedTerminatedPods ?? BatchV1.UncountedTerminatedPods()
                 return job.status.succeeded + job.status.failed + uncounted.succeeded.count + uncounted.failed.count
@@ -89,8 +97,8 @@ public struct JobController: Controller {
             }
             // The status may be stored without a response. The pods then tell which failures it has counted.
             if current?.backoff?.failures == 0 { backoffs[key] = nil }
-            try await writer.perform(report.status)
             if case .updatePart(let new, _)? = report.status.first, let old = current?.job {
+                try await untracking.perform(report.status, resultingIn: BatchV1.Job(unchecked: new))
                 context.settings.metrics.record(BatchV1.Job(unchecked: new), after: old)
             }
             backoffs[key] = (uid, report.backoff)

@@ -53,6 +53,11 @@ extension CoreV1.Pod {
         return index
     }
 
+    /// Of all its containers.
+    var restartCount: Int {
+        (status.initContainerStatuses + status.containerStatuses).reduce(0) { $0 + $1.restartCount }
+    }
+
     /// Number of earlier failures of its index that count towards the limit.
     var indexFailures: Int { count(JobPodKey.failures) }
     var ignoredIndexFailures: Int { count(JobPodKey.ignoredFailures) }
@@ -94,6 +99,21 @@ extension CoreV1.Pod {
 }
 
 extension BatchV1.Job {
+    private static let podFields: ObjectFields = ObjectFields(
+        "metadata.uid", "metadata.annotations", "metadata.finalizers", "status.phase", of: CoreV1.Pod.messageType
+    ).union(.ownerReferences)
+
+    /// Whether the Job's plan and status are the same for two states of a pod, such as before and after its binding.
+    func decidesAlike(for old: CoreV1.Pod, _ new: CoreV1.Pod) -> Bool {
+        guard Self.podFields.isSame(in: old.tree, new.tree), old.isActive, new.isActive, old.isReady == new.isReady,
+            old.readySince == new.readySince, old.restartCount == new.restartCount
+        else { return false }
+        if ObjectFields.labels.isSame(in: old.tree, new.tree) { return true }
+        // A binding adds the topology labels of the node. The reconcile reports an invalid selector.
+        guard let selector = try? LabelSelector(checked: spec.selector) else { return false }
+        return selector.matches(old.tree) == selector.matches(new.tree)
+    }
+
     /// Returns a new pod of this Job.
     ///
     /// - Parameters:

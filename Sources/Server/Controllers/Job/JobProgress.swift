@@ -132,9 +132,7 @@ extension JobProgress {
     private var hasTooManyRestarts: Bool {
         guard job.spec.template.spec.restartPolicy == "OnFailure" else { return false }
         let running = pods.filter { ["Running", "Pending"].contains($0.status.phase) }
-        let restarts = running.flatMap { $0.status.initContainerStatuses + $0.status.containerStatuses }
-            .reduce(0) { $0 + $1.restartCount }
-        return restarts >= max(1, job.backoffLimit)
+        return running.reduce(0) { $0 + $1.restartCount } >= max(1, job.backoffLimit)
     }
 
     private func indexesOutcome() -> JobOutcome? {

@@ -44,6 +44,8 @@ public struct ControllerContext: Sendable {
     let timers: Timers
     /// Shared by all controllers.
     let quotaBackoffs: QuotaBackoffs
+    /// Shared by all controllers.
+    let cascades: Cascades
 }
 
 /// Settings for operators. The defaults are those of kube-controller-manager.

@@ -15,6 +15,7 @@ public final class ControllerSet: Sendable {
     private let kinds: ServedKinds
     private let timers: Timers
     private let quotaBackoffs: QuotaBackoffs
+    private let cascades: Cascades = Cascades()
     private let time: any TimeSource
     private let logger: Logger
     private let failures: FailureLog
@@ -65,7 +66,7 @@ public final class ControllerSet: Sendable {
         let context = ControllerContext(
             client: client, name: type.name, informers: informers.scoped(), kinds: kinds, events: events,
             loopEvents: loopEvents, failures: failures, time: time,
-            logger: logger, settings: settings, timers: timers, quotaBackoffs: quotaBackoffs)
+            logger: logger, settings: settings, timers: timers, quotaBackoffs: quotaBackoffs, cascades: cascades)
         await withDiscardingTaskGroup { group in
             group.addTask { await events.run() }
             group.addTask { await loopEvents.run() }

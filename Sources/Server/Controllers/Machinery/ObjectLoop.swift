@@ -9,8 +9,11 @@ struct ObjectLoop<Kind: MessageView>: Sendable {
     private let objects: Informer
 
     /// - Parameter concerns: Whether a new or changed object needs the controller.
-    init(_ context: ControllerContext, where concerns: @escaping @Sendable (Kind) -> Bool = { _ in true }) {
-        loop = ControllerLoop(context)
+    init(
+        _ context: ControllerContext, workersMin: Int = 1,
+        where concerns: @escaping @Sendable (Kind) -> Bool = { _ in true }
+    ) {
+        loop = ControllerLoop(context, workersMin: workersMin)
         writer = Writer(context)
         objects = context.informers.informer(Kind.messageType)
         loop.reconciles(objects) { $0.new.flatMap { Kind($0) }.map(concerns) == true }

@@ -16,6 +16,7 @@ struct Writer: Sendable {
     let informers: InformerSet
     let events: EventRecorder
     let time: any TimeSource
+    var cascades: Cascades?
 }
 
 extension Writer {
@@ -25,6 +26,7 @@ extension Writer {
         informers = context.informers
         events = context.events
         time = context.time
+        cascades = context.cascades
     }
 
     /// Executes all `writes`, and throws the first error. Returns when the informers show the successful ones.
@@ -33,7 +35,33 @@ extension Writer {
     /// exceeded its budget.
     func perform(_ writes: [Write]) async throws(APIError) {
         try Budget.require()
-        let outcome = await execute(writes, areOrdered: false)
+        try await conclude(await execute(writes, areOrdered: false))
+    }
+
+    /// As ``perform(_:)``, for one write and its announcements. If the server can, it stores `companions` in the same
+    /// transaction. They may be left out or fail without an error, so a control loop has to make up for them.
+    func perform(_ writes: [Write], with companions: [Write]) async throws(APIError) {
+        guard let first = writes.first, !companions.isEmpty else { return try await perform(writes) }
+        try Budget.require()
+        var others: [Trace] = []
+        let sent: (answer: Trace?, versions: StoredVersions?)
+        do throws(APIError) {
+            sent = try await client.send { () async throws(APIError) -> Trace? in
+                try await perform(first)
+            } with: {
+                for write in companions { if let trace = try? await perform(write) { others.append(trace) } }
+            }
+        } catch {
+            Attempt.current?.note(error, of: first)
+            throw error
+        }
+        var outcome: Outcome = Outcome(traces: sent.answer.map { [$0] } ?? [])
+        if let versions = sent.versions { outcome.traces = (outcome.traces + others).map { $0.stored(at: versions) } }
+        outcome.add(await execute(Array(writes.dropFirst()), areOrdered: false))
+        try await conclude(outcome)
+    }
+
+    private func conclude(_ outcome: Outcome) async throws(APIError) {
         let unconfirmed: APIError? = try await wait(for: outcome.traces.flatMap(expectations))
         Attempt.current?.note(created: outcome.traces.compactMap(watchedCreation))
         if let failure = outcome.failure ?? unconfirmed { throw failure }
@@ -55,6 +83,14 @@ extension Writer {
         case deleted(Message)
         /// The response says that the object is gone. A proxy or a server that is starting says so too.
         case missing(Message, APIError)
+
+        func stored(at versions: StoredVersions) -> Trace {
+            switch self {
+            case .created(let sent, let stored): .created(sent: sent, stored: versions.applied(to: stored))
+            case .written(let object): .written(versions.applied(to: object))
+            case .deleted, .missing: self
+            }
+        }
     }
 
     private struct Outcome: Sendable {
@@ -232,7 +268,14 @@ extension Writer {
         var options = options
         options.uid = object.objectMeta.uid
         do throws(APIError) {
-            _ = try await client.delete(ResourceAddress(of: object), options)
+            let deletion: () async throws(APIError) -> Void = { [options] () async throws(APIError) in
+                _ = try await client.delete(ResourceAddress(of: object), options)
+            }
+            if options.propagation == .foreground, let cascades {
+                try await cascades.run(from: object.objectMeta.uid, deletion)
+            } else {
+                try await deletion()
+            }
             announcement?.succeeded(object.objectMeta.name).map(events.record)
             return .deleted(object)
         } catch {

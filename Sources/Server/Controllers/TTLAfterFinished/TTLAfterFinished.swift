@@ -6,13 +6,15 @@ import Wire
 /// Deletes finished Jobs after their `ttlSecondsAfterFinished`.
 public struct TTLAfterFinished: Controller {
     public static let name = "ttl-after-finished-controller"
+    /// A worker spends most of its time waiting for the store.
+    private static let workersMin: Int = 128
 
     private let context: ControllerContext
     private let loop: ObjectLoop<BatchV1.Job>
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ObjectLoop(context) { $0.expiryTime != nil }
+        loop = ObjectLoop(context, workersMin: Self.workersMin) { $0.expiryTime != nil }
     }
 
     public func run() async {

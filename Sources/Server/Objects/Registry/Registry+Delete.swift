@@ -157,7 +157,7 @@ extension Registry {
         try await authorizeAgain(operation)
         let deadline = ContinuousClock.now + environment.collectionDeletionMax
         // As in Kubernetes, a webhook gets one call at a time.
-        let countMax: Int = mayCallWebhooks(toDelete: operation) ? 1 : Self.concurrentDeletionsMax
+        let countMax: Int = mayCallWebhooks(operation) ? 1 : Self.concurrentDeletionsMax
         // The names are read first, because a full store discards the history of what is deleted.
         for (index, batch) in try Self.batches(of: answer, countMax: countMax, operation).enumerated() {
             guard index == 0 || (ContinuousClock.now < deadline && !Task.isCancelled) else {

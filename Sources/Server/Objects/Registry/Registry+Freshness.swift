@@ -59,6 +59,9 @@ extension Registry {
         throw .futureResourceVersion(asked.number, current: now.number)
     }
 
+    /// Whether this member decides about writes, and gives each change of a transaction its own revision, unlike etcd.
+    package var writesInSequence: Bool { !hub.store.isCopy && (!storage.mayBeBehind || storage.isDeciding) }
+
     package func confirmNewest() async throws(APIError) {
         do throws(StoreError) { try await storage.confirmNewest() } catch {
             throw APIError(store: error)

@@ -157,13 +157,13 @@ private struct HeldResults {
 }
 
 extension APIError {
-    fileprivate static let overtaken = APIError(
+    static let overtaken = APIError(
         code: 409, reason: .conflict,
         message: "others have changed the objects of the atomic batch at the same time: try again")
 }
 
 extension ExecutedRequest {
-    fileprivate func stored(at revisions: AtomicBatch.StoredRevisions) -> ExecutedRequest {
+    func stored(at revisions: AtomicBatch.StoredRevisions) -> ExecutedRequest {
         guard case .success(.object(var object, let status)) = result else { return self }
         object.revision = revisions[object.revision]
         object.json = nil

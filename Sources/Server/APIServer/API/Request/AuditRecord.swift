@@ -191,6 +191,14 @@ final class AuditRecord: OperationAudit {
         state.withLock { $0.event?.requestObject = json }
     }
 
+    func replace(request object: Message) {
+        state.withLock { state in
+            state.event?.object?.resourceVersion = ""
+            state.event?.requestObject = nil
+        }
+        record(request: object)
+    }
+
     /// Has the event show a table or metadata, as the response does.
     func show(_ form: ResponseFormat) {
         state.withLock { state in

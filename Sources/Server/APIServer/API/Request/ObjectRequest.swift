@@ -113,16 +113,22 @@ extension APIServer {
 
     /// Executes an operation for a component of this process, which is not authenticated, and which metrics leave out.
     public func execute(_ operation: Operation) async throws(APIError) -> Outcome {
+        let executed: ExecutedRequest = await execute(ofComponent: operation, in: nil)
+        await executed.context.audit?.answer(executed.result)
+        guard case .success(.list(var list)) = executed.result else { return try executed.result.get() }
+        list.slot = executed.context.slot
+        return .list(list)
+    }
+
+    func execute(ofComponent operation: Operation, in batch: AtomicBatch?) async -> ExecutedRequest {
         var context = RequestContext(from: nil, operation.target, method: "", query: QueryParameters([]))
         context.user = operation.caller
         context.listLimit = operation.listLimit
+        context.batch = batch
         let result: Result<Outcome, APIError> = await process(&context) { _ in
             .operation(operation, OperationHandler(operation.type, operation.subresource)) { outcome, _ in outcome }
         }
-        await context.audit?.answer(result)
-        guard case .success(.list(var list)) = result else { return try result.get() }
-        list.slot = context.slot
-        return .list(list)
+        return ExecutedRequest(context: context, result: result)
     }
 
     func response(to request: ExecutedRequest) async -> ObjectResponse {

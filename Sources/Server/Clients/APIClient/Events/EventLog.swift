@@ -98,7 +98,8 @@ struct EventLog: Sendable {
 
     /// Most entries are about objects that are gone. Kept until the tables are full, they would let memory grow for days.
     private mutating func cleanUp(_ now: Timestamp) {
-        if let cleanedUpAt, (.zero..<Self.cleanUpInterval).contains(now - cleanedUpAt) { return }
+        // Events about different objects do not come in the order of their times.
+        if let cleanedUpAt, max(now - cleanedUpAt, cleanedUpAt - now) < Self.cleanUpInterval { return }
         cleanedUpAt = now
         written.removeAll { now - $0.last >= Self.memory }
         messages.removeAll { now - $0.last > Self.memory }

@@ -51,19 +51,29 @@ extension CoreV1.ObjectReference {
 ///
 /// Events are best effort: when the queue is full, the newest are dropped.
 public final class EventRecorder: Sendable {
-    /// Maximum number of events in the queue.
-    public static let pendingMax = 1024
+    /// An event with the time at which it was recorded.
+    private typealias Recorded = (note: EventNote, time: Timestamp)
+
+    private struct Queue {
+        var events: [Recorded] = []
+        var bytes: Int = 0
+    }
+
+    /// About 30,000 usual events. Controllers without a rate limit record that many in a burst.
+    private static let pendingBytesMax: Int = 16 << 20
+    /// The memory of a queued event besides its message.
+    private static let eventBytes: Int = 512
     /// Longer messages are truncated. They can quote a whole object.
     private static let messageBytesMax: Int = 16 << 10
-    /// The number of objects whose events are written at the same time, so that the store syncs them together.
-    private static let concurrencyMax: Int = 16
+    /// The number of events that are written together.
+    private static let batchMax: Int = 64
 
     private let client: any APIClient
     private let component: String
     private let time: any TimeSource
     private let logger: Logger
     private let failures: FailureLog
-    private let pending = Mutex<[EventNote]>([])
+    private let pending: Mutex<Queue> = Mutex(Queue())
     /// Has an element when ``pending`` may have some.
     private let arrivals: AsyncStream<Void>
     private let arrival: AsyncStream<Void>.Continuation
@@ -90,9 +100,12 @@ public final class EventRecorder: Sendable {
         if note.message.utf8.count > Self.messageBytesMax {
             note.message = String(decoding: note.message.utf8.prefix(Self.messageBytesMax), as: UTF8.self) + "..."
         }
+        let now: Timestamp = time.now
         let isFirst: Bool = pending.withLock { pending in
-            if pending.count < Self.pendingMax { pending.append(note) }
-            return pending.count == 1
+            guard pending.bytes < Self.pendingBytesMax else { return false }
+            pending.events.append((note, now))
+            pending.bytes += Self.eventBytes + note.message.utf8.count
+            return pending.events.count == 1
         }
         if isFirst { arrival.yield() }
     }
@@ -100,51 +113,66 @@ public final class EventRecorder: Sendable {
     /// Writes recorded events until the task is cancelled.
     public func run() async {
         for await _ in arrivals {
-            let notes: [EventNote] = pending.withLock { pending in
-                defer { pending = [] }
-                return pending
-            }
-            let lanes: [Int: [EventNote]] = Dictionary(grouping: notes) {
-                $0.regarding.name.hashValue & (Self.concurrencyMax - 1)
-            }
-            guard lanes.count > 1 else {
-                await write(notes)
-                continue
-            }
-            await withDiscardingTaskGroup { group in
-                for lane in lanes.values { group.addTask { await self.write(lane) } }
+            let events: [Recorded] = pending.withLock { exchange(&$0, with: Queue()) }.events
+            for round in Self.rounds(of: events) {
+                for start in stride(from: 0, to: round.count, by: Self.batchMax) where !Task.isCancelled {
+                    await write(round[start...].prefix(Self.batchMax))
+                }
             }
         }
     }
 
-    private func write(_ notes: [EventNote]) async {
-        for note in notes where !Task.isCancelled { await write(note) }
+    /// Returns the first event about each object, then the second, and so on. An event may repeat the one before it.
+    private static func rounds(of events: [Recorded]) -> [[Recorded]] {
+        var rounds: [[Recorded]] = []
+        var counts: [String: Int] = [:]
+        for event in events {
+            let name: String = event.note.regarding.name
+            let index: Int = counts[name] ?? 0
+            counts[name] = index + 1
+            if index == rounds.count { rounds.append([]) }
+            rounds[index].append(event)
+        }
+        return rounds
     }
 
-    private func write(_ note: EventNote) async {
-        let entry = log.withLock { log in
-            log.entry(for: note, component: component, now: time.now)
+    /// Writes events about different objects.
+    private func write(_ events: ArraySlice<Recorded>) async {
+        let entries: [(event: Recorded, entry: EventLog.Entry)] = log.withLock { log in
+            events.compactMap { event in
+                log.entry(for: event.note, component: component, now: event.time).map { (event, $0) }
+            }
         }
-        guard let entry else { return }
+        guard !entries.isEmpty else { return }
+        let results: [Result<Message, APIError>] = await client.send(each: entries.map(\.entry)) {
+            [client] (entry: EventLog.Entry) async throws(APIError) in
+            try await Self.send(entry, client)
+        }
+        for ((event, entry), result) in zip(entries, results) {
+            switch result {
+            case .success(let written): log.withLock { $0.remember(entry, as: written.objectMeta) }
+            case .failure(let error): await recover(from: error, event, entry)
+            }
+        }
+    }
+
+    private static func send(_ entry: EventLog.Entry, _ client: any APIClient) async throws(APIError) -> Message {
         let event = entry.event
         let options = WriteOptions(returnsMetadata: true)
         let address = ResourceAddress(
             event.tree.type, namespace: event.metadata.namespace, name: entry.isRepeated ? event.metadata.name : nil)
-        do throws(APIError) {
-            let written =
-                entry.isRepeated
-                ? try await client.update(event.tree, at: address, options)
-                : try await client.create(event.tree, at: address, options)
-            log.withLock { $0.remember(entry, as: written.objectMeta) }
-        } catch {
-            log.withLock { $0.forget(entry) }
-            // Another client has deleted or changed the event whose count was to be increased, so this writes a new
-            // one.
-            if entry.isRepeated, error.isNotFound || error.isConflict { return await write(note) }
-            if error.reason == .forbidden || error.isNotFound { return }
-            // A component that stops drops its pending events.
-            if Task.isCancelled { return }
-            failures.warn("event \(note.reason)", error, logger)
-        }
+        return entry.isRepeated
+            ? try await client.update(event.tree, at: address, options)
+            : try await client.create(event.tree, at: address, options)
+    }
+
+    private func recover(from error: APIError, _ event: Recorded, _ entry: EventLog.Entry) async {
+        log.withLock { $0.forget(entry) }
+        // Another client has deleted or changed the event whose count was to be increased, so this writes a new one.
+        if entry.isRepeated, error.isNotFound || error.isConflict { return await write([event]) }
+        if error.reason == .forbidden || error.isNotFound { return }
+        // A component that stops drops its pending events.
+        if Task.isCancelled { return }
+        failures.warn("event \(event.note.reason)", error, logger)
     }
 }

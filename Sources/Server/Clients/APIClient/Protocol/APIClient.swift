@@ -57,6 +57,14 @@ public protocol APIClient: Sendable {
     ///
     /// - Parameter path: With the query, escaped.
     func read(_ path: String) async throws(APIError) -> Value
+
+    /// Runs `work`, and stores the writes that it makes through any client of this server in one transaction.
+    ///
+    /// Each request for one object sees the earlier writes, and returns a provisional resourceVersion. One that fails
+    /// does not undo the others. Watches get the same events as for single writes.
+    ///
+    /// - Returns: Nil if the writes have to be sent one by one. `work` may not have run then.
+    func transaction(_ work: () async -> Void) async -> StoredVersions?
 }
 
 /// A watch with one reader. Releasing it ends the watch.

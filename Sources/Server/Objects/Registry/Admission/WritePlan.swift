@@ -1,3 +1,4 @@
+import Validation
 import Wire
 
 /// The writes that have the same ``WritePlan``.
@@ -70,27 +71,40 @@ final class WritePlan: Sendable {
 }
 
 extension Registry {
-    func mayCallWebhooks(toDelete operation: Operation) -> Bool {
+    /// Whether an operation may call a webhook for admission or conversion.
+    package func mayCallWebhooks(_ operation: Operation) -> Bool {
         if operation.definition?.custom?.webhook != nil { return true }
-        let plan: WritePlan = admission.plan(for: WriteClass(.delete, operation, objectType: operation.type), self)
-        return (plan.matched.mutatingWebhooks + plan.matched.validatingWebhooks).contains {
-            $0.scope.mayInclude(namespaceOf: operation, self)
+        return anyPlan(of: operation) { plan in
+            (plan.matched.mutatingWebhooks + plan.matched.validatingWebhooks).contains {
+                $0.scope.mayInclude(namespaceOf: operation, self)
+            }
         }
     }
 
     /// Whether a policy or a webhook may apply to a write.
     package func mayEvaluateExpressions(_ operation: Operation) -> Bool {
+        anyPlan(of: operation) { $0.scopes.contains { $0.mayInclude(namespaceOf: operation, self) } }
+    }
+
+    /// Whether one of the plans that an operation may follow passes a test.
+    private func anyPlan(of operation: Operation, passes test: (WritePlan) -> Bool) -> Bool {
         func applies(to verb: AdmissionRequest.Verb) -> Bool {
-            let plan: WritePlan = admission.plan(for: WriteClass(verb, operation, objectType: operation.type), self)
-            return plan.scopes.contains { $0.mayInclude(namespaceOf: operation, self) }
+            test(admission.plan(for: WriteClass(verb, operation, objectType: operation.type), self))
         }
         switch operation.verb {
         case .get, .list, .watch: return false
         // An eviction also updates its pod and a disruption budget.
         case .create: return operation.subresource?.name == "eviction" ? admission.hasExpressions : applies(to: .create)
         // These may create the object.
-        case .update, .patch: return applies(to: .update) || operation.subresource == nil && applies(to: .create)
+        case .update, .patch: return applies(to: .update) || operation.mayCreate && applies(to: .create)
         case .delete, .deletecollection: return applies(to: .delete)
         }
+    }
+}
+
+extension Operation {
+    /// Of an update or a patch.
+    fileprivate var mayCreate: Bool {
+        subresource == nil && (verb == .update ? type.traits.contains(.createdByUpdate) : write.patch == .apply)
     }
 }

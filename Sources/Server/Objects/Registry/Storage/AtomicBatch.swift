@@ -302,7 +302,7 @@ extension AtomicBatch {
     }
 
     /// The revisions that the writes of a batch got in the store.
-    package struct StoredRevisions {
+    package struct StoredRevisions: Sendable {
         /// The store's revision after each operation of the transaction; one for all if it does not separate them.
         fileprivate var revisions: [Revision]
 
