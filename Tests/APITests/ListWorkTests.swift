@@ -74,6 +74,32 @@ struct ListWorkTests {
         }
     }
 
+    @Test("begins with the keys and revisions of the index, which are those in the log at each revision")
+    func heads() async throws {
+        let world = try await World()
+        for index in 0..<6 { try await world.configMap("m\(index)") }
+        var revisions = [world.store.revision]
+        for call in [Call.merge("\(maps)/m1", #"{"data":{"v":"2"}}"#), .delete("\(maps)/m2"), .delete("\(maps)/m1")] {
+            try await world.must(call)
+            revisions.append(world.store.revision)
+        }
+        let range = KeyRange.prefix(world.key("configmaps", "m", in: "a"))
+        var counts: [Int] = []
+        for revision in revisions {
+            var (previewed, read): ([String], [String]) = ([], [])
+            _ = try world.store.withPage(of: range, at: revision, limit: nil) { key, modified, _ in
+                previewed.append("\([UInt8](key)) \(modified)")
+                return nil
+            } _: { key, _, version in
+                read.append("\([UInt8](key)) \(version.modRevision)")
+                return true
+            }
+            #expect(previewed == read)
+            counts.append(read.count)
+        }
+        #expect(counts == [6, 6, 5, 4])
+    }
+
     @Test("is done in pages of some size, however large the objects are")
     func pages() async throws {
         let world = try await World()

@@ -87,12 +87,20 @@ struct KeySpace: ~Copyable {
         return false
     }
 
-    private func place(of entry: KeyEntry, at revision: Revision) -> Place? {
-        if entry.modRevision <= revision { return entry.isDelete ? nil : entry.place }
+    private func place(of entry: KeyEntry, at revision: Revision) -> Place? { version(of: entry, at: revision)?.place }
+
+    private func version(of entry: KeyEntry, at revision: Revision) -> (
+        place: Place, revision: Revision, extent: Extent
+    )? {
+        if entry.modRevision <= revision {
+            return entry.isDelete ? nil : (entry.place, entry.modRevision, entry.extent)
+        }
         var older = entry.older
         while older != VersionHistory.none {
             let node = history[older]
-            if node.revision <= revision { return node.extent.isDelete ? nil : node.place }
+            if node.revision <= revision {
+                return node.extent.isDelete ? nil : (node.place, node.revision, node.extent)
+            }
             older = node.older
         }
         return nil
@@ -113,6 +121,8 @@ struct KeySpace: ~Copyable {
     /// What was found in a range so far, and where to continue.
     struct Matches {
         var places: [Place] = []
+        /// One for each place; nil if they are not wanted.
+        var heads: EntryHeads?
         /// Whether the range has keys beyond the limit.
         var hasMore = false
         /// Keys looked at, deleted ones included.
@@ -142,12 +152,13 @@ struct KeySpace: ~Copyable {
                 return
             }
             matches.keysExamined += 1
-            if let place = place(of: leaves[leaf][position], at: revision) {
+            if let version = version(of: leaves[leaf][position], at: revision) {
                 guard matches.places.count < limit else {
                     matches.hasMore = true
                     return
                 }
-                matches.places.append(place)
+                matches.places.append(version.place)
+                matches.heads?.append(leaves[leaf], position, version.revision, version.extent)
             }
             (position, steps) = (position + 1, steps + 1)
         }

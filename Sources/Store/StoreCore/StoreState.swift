@@ -77,8 +77,9 @@ package struct StoreState: ~Copyable, Sendable {
     /// Places found in a range so far.
     package struct Matches: Sendable {
         var matches = KeySpace.Matches()
-        package init() {}
+        package init(hasHeads: Bool = false) { if hasHeads { matches.heads = EntryHeads() } }
         package var places: [Place] { matches.places }
+        package var heads: EntryHeads? { matches.heads }
         /// Whether the range has keys beyond the limit.
         package var hasMore: Bool { matches.hasMore }
         package var keysExamined: Int { matches.keysExamined }

@@ -21,7 +21,7 @@ struct ListCut {
         filter: ListFilter, limit: Int
     ) throws(APIError) {
         let isEverything: Bool = filter.selection.isEverything
-        let usesSummaries: Bool = !isEverything && filter.usesSummaries(needsContent: false)
+        let usesSummaries: Bool = filter.usesSummaries(needsContent: false)
         let pageObjects: Int = isEverything ? limit : ListResult.pageObjects
         var names: [[UInt8]]? = isEverything ? nil : []
         var lastSelected: [UInt8]?
@@ -41,6 +41,7 @@ struct ListCut {
             return true
         }
         func preview(_ key: RawSpan, _ revision: Revision, _ storedBytes: Int) -> Bool? {
+            if isEverything { return count(key, isSelected: true) }
             guard usesSummaries else { return nil }
             switch filter.verdict(on: key, revision, storedBytes: storedBytes, needsContent: false) {
             case nil: return nil

@@ -132,11 +132,11 @@ extension Store {
         of range: KeyRange, at revision: Revision? = nil, limit: Int? = nil,
         _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
     ) throws(StoreError) -> RangeSummary {
-        try withPage(of: range, at: revision, limit: limit, previewing: { _, _, _ in nil }, visit)
+        try read(find(range, at: revision, limit: limit ?? .max), previewing: { _ in nil }, visit)
     }
 
-    /// Gets an entry before its value is checked or decrypted. Returns nil to have it visited, or else whether the page
-    /// continues.
+    /// Gets an entry before the log is read. Returns nil to have it visited, or else whether the page continues.
+    /// `storedBytes` may include the key and a header.
     package typealias Preview = (_ key: RawSpan, _ modRevision: Revision, _ storedBytes: Int) -> Bool?
 
     /// As ``withPage(of:at:limit:_:)``, for a caller that may already know an entry.
@@ -144,7 +144,15 @@ extension Store {
         of range: KeyRange, at revision: Revision?, limit: Int?, previewing preview: Preview,
         _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
     ) throws(StoreError) -> RangeSummary {
-        let found = try find(range, at: revision, limit: limit ?? .max)
+        let found = try find(range, at: revision, limit: limit ?? .max, hasHeads: true)
+        guard let heads = found.matches.heads else { preconditionFailure("the heads were asked for") }
+        return try read(found, previewing: { heads.withHead(at: $0, preview) }, visit)
+    }
+
+    private func read(
+        _ found: Found, previewing preview: (_ index: Int) -> Bool?,
+        _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
+    ) throws(StoreError) -> RangeSummary {
         let (visited, bytesRead) = try reportingDamage { () throws(StoreError) in
             let places = found.matches.places
             guard let encryption else { return try found.segments.visit(places, preview, visit) }
@@ -163,7 +171,7 @@ extension Store {
     package func forEachStoredValue(in range: KeyRange, _ visit: (RawSpan) -> Void) throws(StoreError) {
         let found = try find(range, at: nil, limit: .max)
         let (_, bytesRead) = try reportingDamage { () throws(StoreError) in
-            try found.segments.visit(found.matches.places, { _, _, _ in nil }) { (_, stored, _) throws(StoreError) in
+            try found.segments.visit(found.matches.places, { _ in nil }) { (_, stored, _) throws(StoreError) in
                 visit(stored)
                 return true
             }
@@ -181,13 +189,15 @@ extension Store {
     }
 
     private struct Found {
-        var matches = StoreState.Matches()
+        var matches: StoreState.Matches
         var revision: Revision
         var segments: SegmentSet
     }
 
     /// Looks up a range in steps, so that writers wait for one step at most.
-    private func find(_ range: KeyRange, at asked: Revision?, limit: Int) throws(StoreError) -> Found {
+    private func find(_ range: KeyRange, at asked: Revision?, limit: Int, hasHeads: Bool = false) throws(StoreError)
+        -> Found
+    {
         while true {
             var found: Found?
             var goesOn = true
@@ -196,7 +206,11 @@ extension Store {
                     goesOn = try shared.state.withLock { state throws(StoreError) in
                         let revision = found?.revision ?? asked ?? state.durable
                         try state.core.checkReadable(revision, current: state.durable)
-                        var now = found ?? Found(revision: revision, segments: state.segments)
+                        var now =
+                            found
+                            ?? Found(
+                                matches: StoreState.Matches(hasHeads: hasHeads), revision: revision,
+                                segments: state.segments)
                         now.segments = state.segments.merging(now.segments)
                         found = nil
                         defer { found = now }
@@ -230,15 +244,9 @@ extension Store {
 extension Segment {
     /// Returns how many bytes the entry has, and what `visit` returns.
     fileprivate func visit(
-        _ place: Place, in bytes: RawSpan, _ preview: Store.Preview,
+        _ place: Place, in bytes: RawSpan,
         _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
     ) throws(StoreError) -> (bytes: Int, goesOn: Bool) {
-        if let head = Change(at: Int(place.offset), in: bytes),
-            let goesOn = preview(bytes.extracting(head.keyOffset..<head.valueOffset), head.modRevision, head.valueBytes)
-        {
-            // The system maps the pages around the one that is read.
-            return (min(head.stride, 64 * 1024), goesOn)
-        }
         guard let change = Change(checkedAt: Int(place.offset), in: bytes) else {
             throw .damaged(file: path, LogDamage(offset: Int(place.offset), reason: .contents))
         }
@@ -257,7 +265,7 @@ extension SegmentSet {
     /// Visits entries in the order of their places, until `visit` returns false. Returns how many it visited, and how
     /// many bytes they have.
     fileprivate func visit(
-        _ places: [Place], _ preview: Store.Preview,
+        _ places: [Place], _ preview: (_ index: Int) -> Bool?,
         _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
     ) throws(StoreError) -> (count: Int, bytes: Int) {
         var (next, bytesRead, goesOn) = (0, 0, true)
@@ -268,7 +276,12 @@ extension SegmentSet {
             // As long as entries lie in one segment, it is looked up once.
             try segment.withBytes { bytes throws(StoreError) in
                 while goesOn, next < places.count, places[next].segment == segment.sequence {
-                    let entry = try segment.visit(places[next], in: bytes, preview, visit)
+                    if let continues = preview(next) {
+                        next += 1
+                        goesOn = continues
+                        continue
+                    }
+                    let entry = try segment.visit(places[next], in: bytes, visit)
                     (next, bytesRead, goesOn) = (next + 1, bytesRead + entry.bytes, entry.goesOn)
                 }
             }

@@ -83,8 +83,7 @@ extension ObjectStorage {
     /// - Parameter known: From before the entry was read.
     func object(_ entry: Entry, as type: MessageType, _ known: Readability) -> EncodedObject {
         var object = EncodedObject(type: type, bytes: entry.value, revision: entry.revision)
-        // A batch reads at the revision of its beginning, and its own writes.
-        if case .store = self {
+        if entry.isStored {
             object.isCanonical = object.bytes.withRawSpan {
                 known.isCanonical($0, as: type, entry.revision, readAt: nil)
             }
