@@ -7,6 +7,7 @@ CPU time of nodes and clients is not counted, but the servers' time for the node
 import argparse
 import contextlib
 import json
+import re
 import shutil
 import statistics
 import subprocess
@@ -49,34 +50,46 @@ Figures = dict[str, float]
 class Cluster:
     """A new control plane with its nodes and its watching client."""
 
-    def __init__(self, is_martlet: bool, asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack) -> None:
+    def __init__(self, is_martlet: bool, asked: argparse.Namespace, work: Path, stack: contextlib.ExitStack,
+                 client: str) -> None:
+        """`client` is the martlet that submits the tasks and simulates the nodes."""
         servers, self.processes = planes.start(is_martlet, asked, work, stack, asked.production, has_components=True)
         self.server = planes.follower(servers)
-        self._martlet = asked.martlet
+        self._martlet = client
         self._work = work
         self._stack = stack
         self._kubeconfig = write_kubeconfig(self.server, work)
-        self._clients: list[subprocess.Popen[bytes]] = []
+        self._nodes: subprocess.Popen[bytes] | None = None
+        self._watches: dict[str, subprocess.Popen[bytes]] = {}
         self.anonymous_mb_max = 0.0
         self._add_namespace(asked.production)
         self._add_nodes(asked.nodes)
-        for path in (JOBS, f"{CORE}/pods"):
-            self._start("curl", "-skN", "--noproxy", "*", "-H", f"Authorization: Bearer {TOKEN}", "-H",
-                        f"Accept: {PROTOBUF}", f"https://127.0.0.1:{self.server.port}{path}?watch=1")
+        self._watches = {path: self._watch(path) for path in (JOBS, f"{CORE}/pods")}
         time.sleep(SETTLE_SECONDS)
 
     def prepare_submission(self, objects: list[Object]) -> Callable[[], None]:
         """Writes the file, and returns a function that submits it."""
         file = self._work / "tasks.json"
-        file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+
+        def write(items: list[Object]) -> None:
+            file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
 
         def run() -> None:
-            done = subprocess.run(
-                ["martlet-wire", "submit", f"--kubeconfig={self._kubeconfig}", "-n", NAMESPACE, "-f", str(file)],
-                executable=self._martlet, capture_output=True, text=True, check=False)
-            if done.returncode != 0:
-                raise SystemExit(f"the submission has failed:\n{done.stderr[-2000:]}")
+            left = objects
+            while True:
+                done = subprocess.run(
+                    ["martlet-wire", "submit", f"--kubeconfig={self._kubeconfig}", "-n", NAMESPACE, "-f", str(file)],
+                    executable=self._martlet, capture_output=True, text=True, check=False)
+                if done.returncode == 0:
+                    return
+                # kube-apiserver rejects some of the concurrent creates that a quota counts.
+                rejected = sorted({int(number) for number in re.findall(r", item (\d+): ", done.stderr)})
+                if not 0 < len(rejected) < len(left):
+                    raise SystemExit(f"the submission has failed:\n{done.stderr[-2000:]}")
+                left = [left[number - 1] for number in rejected]
+                write(left)
 
+        write(objects)
         return run
 
     def has(self, path: str, selector: str = "") -> bool:
@@ -86,11 +99,23 @@ class Cluster:
         page = self.server.expect("GET", f"{path}?limit=1")
         return len(page["items"]) + int(page["metadata"].get("remainingItemCount", 0))
 
+    def final_count(self, path: str) -> int:
+        """Waits for the objects that components still have in their queues."""
+        before, now = -1, self.count(path)
+        while now != before:
+            time.sleep(POLL_SECONDS)
+            before, now = now, self.count(path)
+        return now
+
     def wait(self, what: str, is_done: Callable[[], bool]) -> None:
         end = time.monotonic() + WAIT_SECONDS_MAX
         while not is_done():
-            if time.monotonic() > end or any(client.poll() is not None for client in self._clients):
+            if time.monotonic() > end or (self._nodes and self._nodes.poll() is not None):
                 raise SystemExit(f"gave up waiting for {what}:\n" + Path(self.server.log.name).read_text()[-2000:])
+            # kube-apiserver ends a watch that falls behind.
+            self._watches |= {path: self._watch(path) for path, one in self._watches.items() if one.poll() == 0}
+            if any(one.poll() for one in self._watches.values()):
+                raise SystemExit(f"a watch has failed while waiting for {what}")
             self.anonymous_mb_max = max(self.anonymous_mb_max, sum(process.heap_mb for process in self.processes))
             time.sleep(POLL_SECONDS)
 
@@ -112,16 +137,21 @@ class Cluster:
             return len(nodes) == count and not any(node["spec"].get("taints") for node in nodes)
 
         labels = [f"--label={key}={value}" for key, value in tasks.NODE_LABEL.items()]
-        self._start("martlet-nodes", f"--kubeconfig={self._kubeconfig}", f"--count={count}", "--cpu=64",
-                    "--memory=512Gi", "--like-kubelets", "--simulated-run-duration=1s", *labels,
-                    executable=self._martlet)
+        self._nodes = self._start(
+            "martlet-nodes", f"--kubeconfig={self._kubeconfig}", f"--count={count}", "--cpu=64", "--memory=512Gi",
+            "--like-kubelets", "--simulated-run-duration=1s", *labels, executable=self._martlet)
         self.wait("the nodes", are_ready)
 
-    def _start(self, *command: str, executable: str | None = None) -> None:
+    def _watch(self, path: str) -> subprocess.Popen[bytes]:
+        query = "watch=1&sendInitialEvents=false&resourceVersionMatch=NotOlderThan"
+        return self._start("curl", "-fskN", "--noproxy", "*", "-H", f"Authorization: Bearer {TOKEN}", "-H",
+                           f"Accept: {PROTOBUF}", f"https://127.0.0.1:{self.server.port}{path}?{query}")
+
+    def _start(self, *command: str, executable: str | None = None) -> subprocess.Popen[bytes]:
         client = self._stack.enter_context(
             subprocess.Popen(command, executable=executable, stdout=subprocess.DEVNULL, stderr=self.server.log))
         self._stack.callback(client.kill)
-        self._clients.append(client)
+        return client
 
 
 def thread_nanoseconds(process: Process) -> Counter[str]:
@@ -144,15 +174,18 @@ def run(cluster: Cluster, load: str, objects: list[Object], count: int) -> Figur
         cluster.wait("the pods to succeed", lambda: not cluster.has(f"{CORE}/pods", "status.phase!%3DSucceeded"))
         cluster.server.expect("DELETE", f"{CORE}/pods")
     cluster.wait("the removal of all tasks", lambda: not cluster.has(JOBS) and not cluster.has(f"{CORE}/pods"))
-    figures = {CPU: (cluster.cpu_seconds() - cpu) * 1e3 / count, RATE: count / (time.monotonic() - began)}
-    used = [thread_nanoseconds(process) - before for process, before in zip(cluster.processes, threads, strict=True)]
+    rate = count / (time.monotonic() - began)
     events = f"{CORE}/events"
+    event_count = cluster.final_count(events)
+    figures = {CPU: (cluster.cpu_seconds() - cpu) * 1e3 / count, RATE: rate}
+    used = [thread_nanoseconds(process) - before for process, before in zip(cluster.processes, threads, strict=True)]
     # A Job that fails expires too. The events about an Indexed Job's pods use up its limit before it completes.
-    if cluster.has(events, "type%3DWarning,source%3Djob-controller"):
+    # A creation that fails is repeated, as after a conflict at a quota of Kubernetes.
+    if cluster.has(events, "type%3DWarning,source%3Djob-controller,reason!%3DFailedCreate"):
         raise SystemExit("the Job controller has reported a failure")
     if load == "jobs" and not cluster.has(events, "reason%3DCompleted"):
         raise SystemExit("no Job has completed")
-    figures |= {"stored Events": cluster.count(events) / count, "peak anonymous memory, MB": cluster.anonymous_mb_max}
+    figures |= {"stored Events": event_count / count, "peak anonymous memory, MB": cluster.anonymous_mb_max}
     return figures | {f"us on the thread {name}": max(one[name] for one in used) / 1e3 / count
                       for name in SERIAL_THREADS if any(name in one for one in used)}
 
@@ -170,7 +203,7 @@ def measure(asked: argparse.Namespace) -> dict[str, dict[str, list[Figures]]]:
                 pods = [tasks.template(index, asked.seed + number, asked.production) for index in range(count)]
                 work = asked.work / side
                 with contextlib.ExitStack() as stack:
-                    cluster = Cluster(side == "Martlet", asked, work, stack)
+                    cluster = Cluster(side == "Martlet", asked, work, stack, asked.martlet)
                     sides[side].append(run(cluster, load, LOADS[load](pods), count))
                 shutil.rmtree(work)
     return rounds
