@@ -55,6 +55,11 @@ let quickLink: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(platforms:
     let contendedMutex: [String] = []
 #endif
 
+/// What BOLT needs to rewrite a binary: see packaging/optimize.py.
+let relocations: [String] =
+    Context.environment["MARTLET_RELOCATIONS"] == nil
+    ? [] : ["-use-ld=lld", "-Xlinker", "--emit-relocs", "-Xlinker", "-znow", "-Xlinker", "--strip-debug"]
+
 /// A release of an installed program has Swift's library in it, which also makes calls into it faster, and exports
 /// none of its functions. `packaging/release.sh` does the same with the C libraries.
 let standalone: [LinkerSetting] = [
@@ -64,7 +69,7 @@ let standalone: [LinkerSetting] = [
             "-Xlinker", "--no-export-dynamic",
             // See CPortability/string_comparison.c.
             "-Xlinker", "--wrap=_swift_stdlib_getNormData",
-        ] + contendedMutex, .when(configuration: .release))
+        ] + contendedMutex + relocations, .when(configuration: .release))
 ]
 
 // MARK: Kinds of targets

@@ -27,6 +27,30 @@ build_release() {
     printf '%s\n' "$here/.build/release"
 }
 
+# As build_release, but on x86-64 BOLT rewrites martlet. The file martlet.symbols is the same with its function names.
+build_optimized_release() {
+    local to=$here/.build/optimized
+    if [ -n "${MARTLET_RELEASE:-}" ] || [ "$(uname -m)" != x86_64 ]; then
+        build_release
+        return
+    fi
+    need_packages bolt-22 curl llvm-22 openssl python3-h2 python3-yaml
+    build_release >/dev/null
+    rm -rf "$to"
+    cp -a "$here/.build/release" "$to"
+    in_cache release link_with_relocations "$to/martlet"
+    check_replacements "$to/martlet" || fail "do not use this build"
+    say "optimizing with BOLT, which takes ten minutes and 11 GB of memory"
+    "$here/packaging/optimize.py" "$to/martlet" "$to/martlet.symbols" >&2
+    llvm-objcopy-22 --strip-all "$to/martlet.symbols" "$to/martlet"
+    printf '%s\n' "$to"
+}
+
+link_with_relocations() { # output
+    MARTLET_RELOCATIONS=1 PKG_CONFIG_PATH=$PWD/static swift_build -c release --product martlet
+    cp .build/release/martlet "$1"
+}
+
 # Fails unless a binary calls what CPortability has in place of functions of Swift's runtime.
 check_replacements() { # binary
     local replaced=(string_comparison.c)
@@ -89,9 +113,11 @@ install_documents() { # prefix
 
 # Installs a release under a prefix, whose files may lie below another root for now.
 install_release() { # release prefix
-    local release=$1 prefix=$2 program
+    local release=$1 prefix=$2 program strip=(-s)
+    # GNU strip breaks a binary that BOLT has rewritten, and that one has no symbols any more.
+    [[ $(readelf --sections --wide "$release/martlet") = *' .symtab '* ]] || strip=()
     # Never overwrites the program in place, because it may be running.
-    install -D -s -m 0755 "$release/martlet" "$prefix/bin/.martlet.new"
+    install -D "${strip[@]}" -m 0755 "$release/martlet" "$prefix/bin/.martlet.new"
     mv -f "$prefix/bin/.martlet.new" "$prefix/bin/martlet"
     for program in "${programs[@]:1}"; do ln -sfn martlet "$prefix/bin/$program"; done
     # For `kubectl martlet`.

@@ -49,6 +49,10 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory '*'
+      - name: Build the binary that the packages have
+        run: |
+          release=$(packaging/build-optimized)
+          echo "MARTLET_RELEASE=$release" >>"$GITHUB_ENV"
       - run: tools/test all
 
   build:

@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.release, pytest.mark.clients("debootstrap", "iproute2"
 PACKAGES = os.environ.get("MARTLET_PACKAGES")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LC_ALL": "C"}
 PROGRAMS = ["martlet", "martlet-nodes", "martlet-wire"]
-PACKAGE_BYTES_MAX = 25_000_000
+PACKAGE_BYTES_MAX = 35_000_000
 KUBECONFIG = "/var/lib/martlet/admin.kubeconfig"
 WEB = """
 apiVersion: apps/v1

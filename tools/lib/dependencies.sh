@@ -26,10 +26,12 @@ probe_of() { # package
     tzdata) probe=(file /usr/share/zoneinfo/Europe/Berlin) ;;
     apt) probe=(program apt-get) ;;
     binutils) probe=(program strip) ;;
+    bolt-22) probe=(program llvm-bolt-22) ;;
     default-jdk-headless) probe=(program javac) ;;
     diffutils) probe=(program cmp) ;;
     findutils) probe=(program find) ;;
     iproute2) probe=(program ip) ;;
+    llvm-22) probe=(program llvm-objcopy-22) ;;
     mawk) probe=(program awk) ;;
     nftables) probe=(program nft) ;;
     nghttp2-client) probe=(program h2load) ;;
