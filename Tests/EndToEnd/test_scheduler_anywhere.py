@@ -146,7 +146,11 @@ class Extender(http.server.ThreadingHTTPServer):
         return [{"Host": "node-1"}, {"Host": "node-2", "Score": None}, None, {"Host": self.preferred, "Score": 10}]
 
     def preempt(self, asked):
-        return {"NodeNameToMetaVictims": {node: {} for node in asked["NodeNameToVictims"] if node not in self.excluded}}
+        def returned(pods):
+            return [{"UID": pod["metadata"]["uid"]} for pod in pods if pod["metadata"]["name"] not in self.excluded]
+
+        nodes = {node: victims for node, victims in asked["NodeNameToVictims"].items() if node not in self.excluded}
+        return {"NodeNameToMetaVictims": {node: {"Pods": returned(victims["Pods"])} for node, victims in nodes.items()}}
 
     def bind(self, asked):
         binding = {"metadata": {"name": asked["PodName"], "uid": asked["PodUID"]}, "target": {"name": asked["Node"]}}
@@ -226,13 +230,16 @@ def test_an_extender_that_fails_holds_up_pods_unless_it_is_ignorable(cluster, ex
     place(cluster, "plain")
 
 
-def test_an_extender_can_veto_a_preemption(cluster, extender):
+@pytest.mark.parametrize("excluded", [{"node-1"}, {"victim"}, {"victim", "other"}])
+def test_an_extender_can_veto_a_preemption(cluster, extender, excluded):
     start(cluster, configured(cluster, {"extenders": [{"urlPrefix": extender.url, "preemptVerb": "preempt"}]}))
-    on_one = {"limits": {"cpu": "3"}, "nodeSelector": {"kubernetes.io/hostname": "node-1"}}
-    place(cluster, "victim", **on_one)
-    extender.excluded = {"node-1"}
-    create(cluster, "important", priorityClassName="system-cluster-critical", **on_one)
+    on_one = {"nodeSelector": {"kubernetes.io/hostname": "node-1"}}
+    for name in ("victim", "other"):
+        place(cluster, name, limits={"cpu": "1500m"}, **on_one)
+    extender.excluded = excluded
+    create(cluster, "important", limits={"cpu": "3"}, priorityClassName="system-cluster-critical", **on_one)
     cluster.until(lambda: len(extender.calls) > 1)
-    assert "deletionTimestamp" not in cluster.get(f"{PODS}/victim")["metadata"]
+    for name in ("victim", "other"):
+        assert "deletionTimestamp" not in cluster.get(f"{PODS}/{name}")["metadata"]
     extender.excluded = set()
     assert cluster.until(lambda: cluster.get(f"{PODS}/important")["spec"]["nodeName"]) == "node-1"

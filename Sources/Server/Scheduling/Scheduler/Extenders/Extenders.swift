@@ -130,7 +130,8 @@ struct Extenders: Sendable {
         return true
     }
 
-    /// Returns whether all extenders accept the node of a preemption.
+    /// Returns whether all extenders accept the node of a preemption, and each of its victims. The pod would not fit
+    /// with fewer victims, so the others are not deleted either.
     func accept(_ preemption: Preemption) async throws(ExtenderFailure) -> Bool {
         guard all.contains(where: { $0.preemptVerb != nil }) else { return true }
         let preemptor: CoreV1.Pod = try await pod(preemption.preemptor.name)
@@ -150,7 +151,8 @@ struct Extenders: Sendable {
             json += Array(victims.joined(separator: [UInt8(ascii: ",")])) + Array(#"],"NumPDBViolations":0}}}"#.utf8)
             try await unlessIgnorable(extender) { () async throws(ExtenderFailure) in
                 let result = try ExtenderResult(try await extender.call(verb, json))
-                isAccepted = JSONParts.members(of: result["nodenametometavictims"])?[preemption.node] != nil
+                let returned: Set<String>? = result.victims(on: preemption.node)
+                isAccepted = returned?.isSuperset(of: preemption.victims.map(\.uid)) == true
             }
         }
         return isAccepted
@@ -187,6 +189,16 @@ private struct ExtenderResult {
 
     /// - Parameter name: In lower case.
     subscript(name: String) -> ArraySlice<UInt8> { members[name] ?? [] }
+
+    /// Returns the UIDs of the victims on a node; nil if the node is not listed.
+    func victims(on node: String) -> Set<String>? {
+        func values(of name: String, in object: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
+            (JSONParts.members(of: object) ?? [:]).filter { $0.key.lowercased() == name }.map(\.value)
+        }
+        guard let entry = JSONParts.members(of: self["nodenametometavictims"])?[node] else { return nil }
+        let pods: [ArraySlice<UInt8>] = values(of: "pods", in: entry).flatMap { JSONParts.children(of: $0) ?? [] }
+        return Set(pods.flatMap { values(of: "uid", in: $0) }.map(Self.text))
+    }
 
     /// Returns the content of a string; empty for any other value.
     static func text(_ json: ArraySlice<UInt8>) -> String {
