@@ -109,6 +109,18 @@ def test_the_example_reads_limits_annotations_and_all_namespaces(tmp_path: Path)
     assert json.dumps(plane.get(placement)["status"]["nodes"]).count("turned down") == 2
     annotate("a", "1")
     assert eventually(lambda: plane.get("/api/v1/namespaces/kube-public/pods/heavy-3")["spec"]["nodeName"]) == "a"
+    # Only without `large`, node a has the memory for all limits.
+    request(plane, "DELETE", "/api/v1/namespaces/default/pods/strict")
+    main = {"name": "main", "image": "main", "resources": {"requests": {"memory": "1Mi"}, "limits": {"memory": "7Gi"}}}
+    spec = {"containers": [main], "priorityClassName": "system-cluster-critical"}
+    metadata = {"name": "urgent", "annotations": {"example.com/overcommit": "never"}}
+    request(plane, "POST", "/api/v1/namespaces/default/pods", {"metadata": metadata, "spec": spec})
+
+    def terminating() -> list[str]:
+        found = [pod["metadata"] for pod in plane.get("/api/v1/pods")["items"]]
+        return [one["name"] for one in found if "deletionTimestamp" in one]
+
+    assert eventually(terminating) == ["large"]
     assert plane.stop() == 0
 
 

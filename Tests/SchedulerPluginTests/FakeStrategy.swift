@@ -16,6 +16,7 @@ final class FakeStrategy: PluginStrategy, @unchecked Sendable {
         var restarts = 0
         var calls: [String] = []
         var inspect: (StrategyInput) -> Void = { _ in }
+        var rejects: (StrategyInput, _ node: Int) -> Bool = { _, _ in false }
     }
 
     let id = "fake"
@@ -49,7 +50,10 @@ final class FakeStrategy: PluginStrategy, @unchecked Sendable {
         return fault == nil
     }
 
-    func narrow(_ input: StrategyInput, _: UnsafeMutablePointer<UInt8>) -> Bool { survives("filter", input) }
+    func narrow(_ input: StrategyInput, _ feasible: UnsafeMutablePointer<UInt8>) -> Bool {
+        for node in 0..<input.nodeCount where library.rejects(input, node) { unsafe feasible[node] = 0 }
+        return survives("filter", input)
+    }
 
     func score(_ input: StrategyInput) -> Bool {
         library.inspect(input)

@@ -121,8 +121,7 @@ import Testing
             answers[1] == "reject default/two: 0/2 nodes are available: 1 Insufficient cpu, "
                 + "1 node(s) were turned down by the scheduling strategy. "
                 + "no new claims to deallocate, preemption: 0/2 nodes are "
-                + "available: 1 No preemption victims found for incoming pod, "
-                + "1 Preemption is not helpful for scheduling.")
+                + "available: 2 No preemption victims found for incoming pod.")
         #expect(host.failure == nil)
     }
 

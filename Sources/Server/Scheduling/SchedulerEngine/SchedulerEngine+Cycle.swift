@@ -146,8 +146,7 @@ extension SchedulerEngine {
     /// Excludes a node if a pod of this class would not fit there beside the more important nominated pods.
     private func reserveNode(_ node: Int, _ podClass: PodClass, _ cache: ClassCache) {
         guard cache.feasible[node] != 0, let name = table.nodes[node]?.description.name else { return }
-        var trial = NodeTrial(node)
-        for pod in nominations.pods(on: name, from: podClass.key.priority) { trial.add(pod) }
+        let trial: NodeTrial = NodeTrial(node).adding(nominations.pods(on: name, from: podClass.key.priority))
         let status = trial.isUnchanged ? .feasible : status(trial, for: podClass, cache)
         guard status != .feasible else { return }
         let shortage = status == .resources ? RequestCache.Shortage(table.shortages(trial, for: podClass)) : nil
@@ -220,8 +219,7 @@ extension SchedulerEngine {
         guard let names = podClass.nodeNames, names.count == 1, let name = names.first,
             let node = table.indexByName[name], let description = table.nodes[node]?.description,
             podClass.key.devices == nil, podClass.rules.excludeNothing, nominations.isEmpty,
-            !(strategy.narrows && isUpToStrategy(podClass)),
-            interPod.terms(against: podClass).isEmpty,
+            !isFiltered(podClass), interPod.terms(against: podClass).isEmpty,
             podClass.key.demand.status(of: description, names: names, table) == .feasible,
             table.status(NodeTrial(node), for: podClass) == .feasible
         else { return nil }
@@ -232,7 +230,7 @@ extension SchedulerEngine {
     private mutating func nominatedNode(of entry: PodEntry, _ cache: ClassCache) -> Int? {
         guard let name = entry.nominatedNode, let node = table.indexByName[name] else { return nil }
         guard failingTrial(NodeTrial(node), for: entry, cache) == nil else { return nil }
-        return nodesRejectedByStrategy(among: [node], entry.podClass, cache).isEmpty ? node : nil
+        return strategyAccepts(NodeTrial(node), for: entry, cache) ? node : nil
     }
 
     private mutating func bestNode(for pod: PodClass, _ cache: ClassCache) -> Int? {
@@ -242,7 +240,7 @@ extension SchedulerEngine {
 
     /// Finds the best node without looking at all; nil if no node is feasible, or the class has rules that need that.
     private mutating func bestOfRanking(_ pod: PodClass) -> Int? {
-        guard let weights = weights(for: pod), !(strategy.narrows && isUpToStrategy(pod)),
+        guard let weights = weights(for: pod), !isFiltered(pod),
             pod.key.volumes.exclusiveClaims.isEmpty, pod.key.devices == nil
         else {
             return nil

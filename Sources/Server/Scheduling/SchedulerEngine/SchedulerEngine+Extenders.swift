@@ -61,7 +61,8 @@ extension SchedulerEngine {
         // Its decision is not compared, because it would lack the extenders' scores.
         _ = consultShadow(about: entry.podClass)
         let cache = evaluate(entry.podClass)
-        guard cache.devices?.failure == nil, narrow(entry.podClass, cache), let own = totals(entry.podClass, cache)
+        guard cache.devices?.failure == nil, narrow(entry.podClass, cache, for: entry),
+            let own = totals(entry.podClass, cache)
         else {
             return nil
         }

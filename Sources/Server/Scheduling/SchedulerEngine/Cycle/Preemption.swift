@@ -122,7 +122,7 @@ extension SchedulerEngine {
         if isCached { preemptionDryRuns.synchronize(for: entry.podClass, table) }
         // There, the pod itself is nominated, and does not count.
         let ownNode = entry.nominatedNode.flatMap { table.indexByName[$0] }
-        let rejected = nodesRejectedByStrategy(among: (0..<slotCount).filter(cache.isResolvable), entry.podClass, cache)
+        cache.hasStrategyFailed = false
         var best: PreemptionCandidate?
         var unresolvable: [[String]] = []
         var (count, isAnyHarmless) = (0, false)
@@ -130,14 +130,17 @@ extension SchedulerEngine {
         let start = slotCount == 0 ? 0 : Int(entry.number % UInt64(slotCount))
         for slot in start..<start + slotCount {
             let node = slot < slotCount ? slot : slot - slotCount
-            guard cache.isResolvable(node) else { continue }
-            guard !rejected.contains(node) else {
-                unresolvable.append([RejectionText.narrowed])
-                continue
-            }
+            guard isResolvable(node, for: entry.podClass, cache) else { continue }
             let known = isCached && node != ownNode ? preemptionDryRuns[node] : nil
-            let result = known ?? dryRunPreemption(on: node, for: entry, cache, budgets)
+            var result = known ?? dryRunPreemption(on: node, for: entry, cache, budgets, asksStrategy: false)
             if isCached, known == nil, node != ownNode { preemptionDryRuns[node] = result }
+            // Each call of the strategy has all nodes as its input, so it is asked only where its answer matters.
+            var asksStrategy: Bool = cache.status(of: node) == .feasible
+            if case .possible(let candidate) = result, best.map(candidate.isBetter) ?? true {
+                asksStrategy = !strategyAccepts(NodeTrial(node, without: candidate.victims), for: entry, cache)
+            }
+            if asksStrategy { result = dryRunPreemption(on: node, for: entry, cache, budgets, asksStrategy: true) }
+            guard !cache.hasStrategyFailed else { return nil }
             switch result {
             case .unresolvable(let reasons): unresolvable.append(reasons)
             case .possible(let candidate):
@@ -151,25 +154,33 @@ extension SchedulerEngine {
         return best
     }
 
-    private func dryRunPreemption(
-        on node: Int, for entry: PodEntry, _ cache: ClassCache, _ budgets: [DisruptionBudget]
+    /// Whether removing pods may help on a node that was rejected. If the engine's own filters accept it, the strategy has rejected it.
+    func isResolvable(_ node: Int, for podClass: PodClass, _ cache: ClassCache) -> Bool {
+        cache.isResolvable(node) || (cache.status(of: node) == .feasible && isFiltered(podClass))
+    }
+
+    private mutating func dryRunPreemption(
+        on node: Int, for entry: PodEntry, _ cache: ClassCache, _ budgets: [DisruptionBudget], asksStrategy: Bool
     ) -> PreemptionDryRuns.Result {
         let priority = entry.description.priority
         let potential = (table.nodes[node]?.pods ?? []).filter { $0.description.priority < priority }
             .sorted(by: PreemptionCandidate.isMoreImportant)
         guard !potential.isEmpty else { return .unresolvable([RejectionText.noVictims]) }
-        var trial = NodeTrial(node)
-        for victim in potential { trial.remove(victim) }
+        var trial = NodeTrial(node, without: potential)
         if let failing = failingTrial(trial, for: entry, cache) {
             let status = status(failing, for: entry.podClass, cache)
             return .unresolvable(table.reasons(for: status, failing, entry.podClass))
         }
+        if asksStrategy, !strategyAccepts(trial, for: entry, cache) { return .unresolvable([RejectionText.narrowed]) }
         // Spares as many pods as possible: first those that a budget protects, then the most important.
         let (protected, others) = budgets.split(potential)
         var candidate = PreemptionCandidate(node: node, victims: [], violations: 0)
         for (index, victim) in (protected + others).enumerated() {
             trial.restore(victim)
-            if failingTrial(trial, for: entry, cache) == nil { continue }
+            if failingTrial(trial, for: entry, cache) == nil {
+                if !asksStrategy { continue }
+                if strategyAccepts(trial, for: entry, cache) { continue }
+            }
             trial.remove(victim)
             candidate.victims.append(victim)
             if index < protected.count { candidate.violations += 1 }
@@ -185,15 +196,14 @@ extension SchedulerEngine {
     func failingTrial(_ trial: NodeTrial, for entry: PodEntry, _ cache: ClassCache) -> NodeTrial? {
         let nominated = podsNominated(to: trial.node, for: entry)
         if !nominated.isEmpty {
-            var withNominated = trial
-            for pod in nominated { withNominated.add(pod) }
+            let withNominated: NodeTrial = trial.adding(nominated)
             if status(withNominated, for: entry.podClass, cache) != .feasible { return withNominated }
         }
         return status(trial, for: entry.podClass, cache) == .feasible ? nil : trial
     }
 
     /// The nominated pods that count on a node for another pod.
-    private func podsNominated(to node: Int, for entry: PodEntry) -> [PodEntry] {
+    func podsNominated(to node: Int, for entry: PodEntry) -> [PodEntry] {
         guard !nominations.isEmpty, let name = table.nodes[node]?.description.name else { return [] }
         return nominations.pods(on: name, from: entry.description.priority, except: entry)
     }

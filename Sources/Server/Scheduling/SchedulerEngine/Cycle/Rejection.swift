@@ -127,10 +127,13 @@ extension SchedulerEngine {
                 return (rejection, candidate)
             }
             if cache.hasStrategyFailed { return (failure, nil) }
-            let unresolvable = table.nodeCount - (0..<table.slotCount).count { cache.isResolvable($0) }
+            let resolvable: Int = (0..<table.slotCount).count { isResolvable($0, for: entry.podClass, cache) }
+            let unresolvable: Int = table.nodeCount - resolvable
             if unresolvable > 0 { counts.add(RejectionText.notHelpful, nodes: unresolvable) }
             reasons = counts.text
             if entry.nominatedNode == nil { cache.rejection?.preemption = reasons }
+            // Trials for the strategy count as changes, but leave the nodes as they were.
+            cache.rejection?.stamp = self.stamp(for: entry.podClass)
         }
         rejection.message += "\(claims) preemption: \(intro) \(reasons ?? "")."
         if entry.nominatedNode != nil {
@@ -178,7 +181,8 @@ extension SchedulerEngine {
         }
         let isLeastImportant = table.lowestPriority.map { $0 >= podClass.key.priority } ?? true
         for (status, shortage, nodes) in cache.totals(table) where nodes > 0 && status != .absent {
-            let isResolvable = status.isResolvable && !(shortage?.isForGood ?? false)
+            let isResolvable: Bool =
+                status == .feasible ? isFiltered(podClass) : status.isResolvable && !(shortage?.isForGood ?? false)
             if isResolvable, !isLeastImportant { return nil }
             counts.add(isResolvable ? RejectionText.noVictims : RejectionText.notHelpful, nodes: nodes)
         }
@@ -188,9 +192,9 @@ extension SchedulerEngine {
     /// Why the pod may not remove others now.
     func preemptionObstacle(_ entry: PodEntry, _ cache: ClassCache) -> String? {
         if !entry.description.mayPreempt { return RejectionText.never }
-        guard let name = entry.nominatedNode, let node = table.indexByName[name], cache.isResolvable(node) else {
-            return nil
-        }
+        guard let name = entry.nominatedNode, let node = table.indexByName[name],
+            isResolvable(node, for: entry.podClass, cache)
+        else { return nil }
         let isPreempting = (table.nodes[node]?.pods ?? []).contains {
             ($0.isVictim || $0.description.isPreempted) && $0.description.priority < entry.description.priority
         }

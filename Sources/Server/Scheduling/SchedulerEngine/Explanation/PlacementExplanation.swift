@@ -50,7 +50,7 @@ extension SchedulerEngine {
         guard let podClass = pods[name]?.podClass else { return nil }
         var explanation = PlacementExplanation()
         let cache = evaluate(podClass)
-        _ = narrow(podClass, cache)
+        _ = narrow(podClass, cache, for: pods[name])
         let explainer = NodeExplainer(podClass, cache, table)
         for node in 0..<table.slotCount where cache.feasible[node] == 0 {
             if let excluded = explainer.exclusion(of: node, table, devices) { explanation.nodes.append(excluded) }

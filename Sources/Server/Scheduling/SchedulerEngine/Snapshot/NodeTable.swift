@@ -314,6 +314,16 @@ extension NodeTable {
         touch(node, improves: true)
     }
 
+    /// Gives a node other pods and their sums, for a strategy's input. The caller must put the old pods back, because
+    /// the lists of the whole cluster keep them.
+    mutating func replacePods(on node: Int, with pods: [PodEntry]) {
+        nodes[node]?.pods = pods
+        tiedPods[node] = Int32(pods.count { $0.isTied })
+        clearRequests(on: node)
+        for pod in pods { account(pod, on: node, sign: 1) }
+        touch(node, improves: false)
+    }
+
     private mutating func clearRequests(on node: Int) {
         for row in 0..<rowCount { requested[row * stride + node] = 0 }
         for row in 0..<2 { scoringRequested[row * stride + node] = 0 }

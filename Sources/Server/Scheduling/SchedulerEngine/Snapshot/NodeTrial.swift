@@ -9,6 +9,17 @@ struct NodeTrial {
 
     init(_ node: Int) { self.node = node }
 
+    init(_ node: Int, without pods: [PodEntry]) {
+        self.node = node
+        for pod in pods { remove(pod) }
+    }
+
+    func adding(_ pods: [PodEntry]) -> NodeTrial {
+        var trial: NodeTrial = self
+        for pod in pods { trial.add(pod) }
+        return trial
+    }
+
     var isUnchanged: Bool { removed.isEmpty && added.isEmpty }
 
     mutating func remove(_ pod: PodEntry) {

@@ -111,32 +111,69 @@ extension SchedulerEngine {
 
     // MARK: Nodes
 
-    /// Lets the strategy exclude nodes. Returns whether a feasible node is left.
-    mutating func narrow(_ pod: PodClass, _ cache: ClassCache) -> Bool {
+    /// Whether the strategy's filter applies to a class.
+    func isFiltered(_ pod: PodClass) -> Bool { strategy.narrows && isUpToStrategy(pod) }
+
+    /// Lets the strategy exclude nodes, also for the pods that are nominated to them. Returns whether a feasible node is left.
+    ///
+    /// - Parameter entry: The pod itself, if it may be nominated.
+    mutating func narrow(_ pod: PodClass, _ cache: ClassCache, for entry: PodEntry? = nil) -> Bool {
         let strategy = strategy
         cache.hasStrategyFailed = false
-        if cache.feasibleCount > 0, strategy.narrows, isUpToStrategy(pod) {
-            let isSuccess = unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
-            cache.hasStrategyFailed = !isSuccess
-            cache.recountNarrowed(table)
+        guard cache.feasibleCount > 0, isFiltered(pod) else { return cache.feasibleCount > 0 }
+        let isSuccess = unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
+        cache.hasStrategyFailed = !isSuccess
+        var trials: [NodeTrial] = []
+        for name in nominations.nodes {
+            guard let node = table.indexByName[name], cache.feasible[node] != 0 else { continue }
+            trials.append(NodeTrial(node).adding(nominations.pods(on: name, from: pod.key.priority, except: entry)))
         }
+        let rejected: Set<Int> = nodesRejectedByStrategy(in: trials.filter { !$0.isUnchanged }, pod, cache)
+        for node in rejected { cache.feasible[node] = 0 }
+        cache.recountNarrowed(table)
         return cache.feasibleCount > 0
     }
 
-    /// Returns the nodes that the strategy's filter rejects, among some on which the pod need not fit yet.
-    mutating func nodesRejectedByStrategy(
-        among nodes: @autoclosure () -> [Int], _ pod: PodClass, _ cache: ClassCache
+    /// Whether the strategy's filter accepts a trial's node, both without and with the pods that are nominated to it.
+    mutating func strategyAccepts(_ trial: NodeTrial, for entry: PodEntry, _ cache: ClassCache) -> Bool {
+        guard nodesRejectedByStrategy(in: [trial], entry.podClass, cache).isEmpty else { return false }
+        let nominated: [PodEntry] = podsNominated(to: trial.node, for: entry)
+        if nominated.isEmpty { return true }
+        return nodesRejectedByStrategy(in: [trial.adding(nominated)], entry.podClass, cache).isEmpty
+    }
+
+    /// Returns the nodes that the strategy's filter rejects with the pods of their trials. Sets
+    /// ``ClassCache/hasStrategyFailed`` if it gives no answer.
+    private mutating func nodesRejectedByStrategy(
+        in trials: [NodeTrial], _ pod: PodClass, _ cache: ClassCache
     ) -> Set<Int> {
         let strategy = strategy
-        guard strategy.narrows || strategy.observes, hasStrategyProfile(pod), case let nodes = nodes(), !nodes.isEmpty
-        else { return [] }
-        return cache.excluded(among: nodes, slotCount: table.slotCount) {
+        guard strategy.narrows || strategy.observes, hasStrategyProfile(pod), !trials.isEmpty else { return [] }
+        return cache.excluded(among: trials.map(\.node), slotCount: table.slotCount) {
+            // Creates the input's counters, which would not count the changes below if they were created later.
+            _ = strategyInput(pod, cache)
+            let actual: [[PodEntry]] = trials.map { table.nodes[$0.node]?.pods ?? [] }
+            for (trial, pods) in zip(trials, actual) {
+                let gone: Set<UInt64> = Set(trial.removed.map(\.number))
+                table.replacePods(on: trial.node, with: pods.filter { !gone.contains($0.number) } + trial.added)
+                count(trial.added, insteadOf: trial.removed, on: trial.node)
+            }
             let input = strategyInput(pod, cache)
             strategy.observeFilter(input)
-            guard strategy.narrows, isUpToStrategy(pod) else { return }
-            let isSuccess = unsafe strategy.narrow(input, feasible: cache.feasible.mutableBase)
-            cache.hasStrategyFailed = !isSuccess
+            if isFiltered(pod) {
+                let isSuccess = unsafe strategy.narrow(input, feasible: cache.feasible.mutableBase)
+                if !isSuccess { cache.hasStrategyFailed = true }
+            }
+            for (trial, pods) in zip(trials, actual) {
+                table.replacePods(on: trial.node, with: pods)
+                count(trial.removed, insteadOf: trial.added, on: trial.node)
+            }
         }
+    }
+
+    private func count(_ added: [PodEntry], insteadOf removed: [PodEntry], on node: Int) {
+        for pod in added { counters.add(pod.description, on: node) }
+        for pod in removed { counters.remove(pod.description, from: node) }
     }
 
     /// Returns the strategy's scores with the soft rules that it leaves to the engine.
