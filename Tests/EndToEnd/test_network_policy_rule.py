@@ -33,7 +33,7 @@ def set_up(kubectl: Kubectl) -> None:
         . "$share/common.sh"
         . "$share/server.sh"
         binaries=$2 kubeconfig=$3 work=$4
-        reject_network_policies"""
+        prepare_for_nodes"""
     values = [ROOT / "packaging/setup", pathlib.Path(kubectl_program()).parent, kubectl.plane.kubeconfig]
     subprocess.run(["bash", "-c", script, "-", *values, kubectl.plane.folder], check=True)
 
@@ -80,6 +80,14 @@ def test_setup_on_a_cluster_that_has_its_network(tmp_path: pathlib.Path, network
     assert not rejection(kubectl) if network == "another" else f"{network} does not" in rejection(kubectl)
 
 
+def test_the_file_that_lets_nodes_join_a_cluster_set_up_by_hand_has_the_rule(tmp_path: pathlib.Path) -> None:
+    kubectl = Kubectl(ControlPlane(tmp_path, *API_ONLY).start())
+    kubectl("apply", "-f", str(ROOT / "packaging/setup/nodes.yaml"))
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "one", "annotations": {ANNOTATION: "setup"}}}
+    kubectl("create", "-f-", stdin=json.dumps(node))
+    eventually(lambda: rejection(kubectl))
+
+
 @pytest.mark.parametrize("has_flannel", [False, True])
 def test_the_message_names_the_guide_and_a_command_that_lifts_the_rule(cluster: Kubectl, has_flannel: bool) -> None:
     if has_flannel:
@@ -91,5 +99,7 @@ def test_the_message_names_the_guide_and_a_command_that_lifts_the_rule(cluster: 
     eventually(lambda: not rejection(cluster))
     cluster.plane.stop()
     restarted = Kubectl(cluster.plane.start())
+    restarted("delete", "clusterrolebinding", "martlet:setup-nodes")
     set_up(restarted)
+    restarted("get", "clusterrolebinding", "martlet:setup-nodes")
     restarted("create", "-f-", stdin=policy("new"))

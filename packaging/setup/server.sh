@@ -71,11 +71,11 @@ add_storage_class() {
     put "$kept/storage-class" <<<"$cluster"
 }
 
-# Adds the rule once, so that a lifted one stays lifted. The Nodes decide whether it applies.
-reject_network_policies() {
+# Adds the rule that rejects NetworkPolicies only once, so that a lifted one stays lifted. The Nodes decide whether it applies.
+prepare_for_nodes() {
     local found
     found=$(kubectl get validatingadmissionpolicy martlet-network-policies --ignore-not-found -o name)
-    [ -n "$found" ] || quietly kubectl apply -f "$share/network-policy-rule.yaml"
+    quietly kubectl apply -f "$share/nodes.yaml" ${found:+'--selector=martlet.dev/applied!=once'}
 }
 
 join_own_cluster() {
@@ -193,8 +193,7 @@ install_cluster() {
     keep_packages
     install_binaries
     start_server
-    quietly kubectl apply -f "$share/nodes.yaml"
-    reject_network_policies
+    prepare_for_nodes
     start_containerd
     prepare_kubelet
     if [ "$(recall "$changes/joined")" = "$cluster" ]; then start_service kubelet; else join_own_cluster; fi
