@@ -272,6 +272,23 @@ def test_the_kubelet_keeps_a_tenth_of_a_small_disk_free(machine):
     assert "nodefs.available: 600Mi" in machine("cat /etc/martlet-node/kubelet.conf.d/10-setup.conf")
 
 
+@pytest.mark.parametrize("images", ["/var/lib/martlet-node", "/srv/images"])
+def test_each_disk_has_its_own_threshold(machine, images):
+    for path, size in (("/var/lib", "100G"), ("/var/lib/kubelet", "3000M"), (images, "8000M")):
+        machine(f"mount --mkdir -t tmpfs -o size={size} tmpfs {path}")
+    machine(INSTALL)
+    machine(f"""sed -i 's|^root = .*|root = "{images}/containerd"|' /etc/martlet-node/containerd.toml""" + INSTALL)
+    settings = machine("cat /etc/martlet-node/kubelet.conf.d/10-setup.conf")
+    for line in ("nodefs.available: 300Mi", "imagefs.available: 800Mi", "imageGCHighThresholdPercent: 85"):
+        assert line in settings
+
+
+def test_a_full_disk_of_the_kubelet_is_reported(machine):
+    machine("mount --mkdir -t tmpfs -o size=20M tmpfs /var/lib/kubelet; fallocate -l 19M /var/lib/kubelet/own")
+    said = machine(STEPS + 'check_other_clusters; echo "${problems[@]}"')
+    assert "the disk at /var/lib/kubelet has under 2 MiB free" in said
+
+
 def test_a_removal_finishes_the_last_step_of_another(machine):
     machine(f"mkdir /var/lib/martlet-node; {REMOVE} --delete-data; test ! -e /var/lib/martlet-node")
 

@@ -13,11 +13,21 @@ is_listening() { # port
 
 has_files() { [ -e "$1" ] && [ -n "$(find -H "$1" ! -type d -print -quit 2>&1)" ]; }
 
-# Prints the space that the kubelet keeps free by evicting pods, and the disk's size, in MiB.
-disk_reserve() {
-    local size
-    size=$(df --output=size --block-size=1M /var/lib | tail -n 1 | tr -dc 0-9)
-    echo "$((size / 10 < 4096 ? size / 10 : 4096)) $size"
+# Prints in MiB what the kubelet keeps free on a directory's disk, the disk's size and its free space, and then its mount point.
+measure_disk() { # directory
+    local path=$1 size free mount
+    until [ -e "$path" ]; do path=$(dirname "$path"); done
+    read -r size free mount < <(df --output=size,avail,target --block-size=1M "$path" | tail -n 1)
+    echo "$((size / 10 < 4096 ? size / 10 : 4096)) $size $free $mount"
+}
+
+# Prints containerd's `root`, which the user may have edited.
+image_directory() {
+    if [ ! -e "$settings/containerd.toml" ]; then echo "$state/containerd"
+    else
+        awk -F "[\"']" -v root=/var/lib/containerd '/^[ \t]*\[/ { exit } /^[ \t]*root[ \t]*=/ { root = $2 } END { print root }' \
+            "$settings/containerd.toml"
+    fi
 }
 
 check_system() {
@@ -52,7 +62,7 @@ check_system() {
 }
 
 check_other_clusters() {
-    local unit path paths reserve remedy="remove that cluster, or use another machine"
+    local unit path paths reserve free remedy="remove that cluster, or use another machine"
     for unit in kubelet k3s k3s-agent k0scontroller k0sworker rke2-server rke2-agent snap.microk8s.daemon-kubelite; do
         ! has_unit "$unit.service" || problem "$unit.service belongs to another cluster: $remedy"
     done
@@ -71,9 +81,10 @@ check_other_clusters() {
     ! is_listening 10250 || problem "the kubelet's port 10250 is in use: stop that program"
     [ -n "$join" ] || ! is_listening 6443 || systemctl is-active --quiet martlet \
         || problem "the API server's port 6443 is in use: stop that program"
-    read -r reserve _ < <(disk_reserve)
-    [ "$(df --output=avail --block-size=1M /var/lib | tr -dc 0-9)" -gt $((reserve * 3 / 2)) ] \
-        || problem "the kubelet evicts pods while /var/lib has under $reserve MiB free: make $((reserve * 3 / 2)) MiB free"
+    while read -r reserve _ free path; do
+        ((free > reserve * 3 / 2)) \
+            || problem "the kubelet evicts pods while the disk at $path has under $reserve MiB free: make $((reserve * 3 / 2)) MiB free"
+    done < <({ measure_disk /var/lib/kubelet && measure_disk "$(image_directory)"; } | sort -u -k 4)
 }
 
 # Takes over what a step of the binary has printed.

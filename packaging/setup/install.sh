@@ -241,9 +241,10 @@ END
 }
 
 prepare_kubelet() {
-    local reserve size high
+    local node_reserve reserve size high
     say "starting the kubelet"
-    read -r reserve size < <(disk_reserve)
+    read -r node_reserve _ < <(measure_disk /var/lib/kubelet)
+    read -r reserve size _ < <(measure_disk "$(image_directory)")
     # Unused images go before pods do.
     high=$((100 - (200 * reserve + size - 1) / size))
     put "$settings/kubelet.conf.d/10-setup.conf" <<END
@@ -255,7 +256,7 @@ failSwapOn: false
 failCgroupV1: false
 evictionHard:
   memory.available: 100Mi
-  nodefs.available: ${reserve}Mi
+  nodefs.available: ${node_reserve}Mi
   nodefs.inodesFree: 5%
   imagefs.available: ${reserve}Mi
   imagefs.inodesFree: 5%
