@@ -133,6 +133,59 @@ def test_an_atomic_apply_whose_response_is_lost_brings_back_no_deleted_object(se
     assert ask(connect(server), "GET", f"{secrets}/finished")[0] == 404
 
 
+@pytest.mark.parametrize("transport", ["bulk", "rest"])
+@pytest.mark.parametrize("action", ["create", "patch", "server-side", "delete"])
+def test_a_write_whose_response_is_lost_takes_effect_once(server, tmp_path, action, transport):
+    """Another client undoes the write before the connection closes."""
+    name = f"{action}-{transport}"
+    secrets = "/api/v1/namespaces/default/secrets"
+    others = secret(name, data={"key": "b3RoZXI="})
+    cuts = []
+
+    def data():
+        code, stored = ask(connect(server), "GET", f"{secrets}/{name}")
+        return stored["data"] if code == 200 else None
+
+    own = secret(name, data={"key": "b3du"})
+    before = others["data"] if action in ("patch", "delete") else None
+    if before:
+        assert ask(connect(server), "POST", secrets, others)[0] == 201
+
+    def undo_and_cut(number):
+        if cuts or data() == before:
+            return False
+        cuts.append(number)
+        method = {"patch": "PUT", "delete": "POST"}.get(action, "DELETE")
+        target = secrets if method == "POST" else f"{secrets}/{name}"
+        assert ask(connect(server), method, target, others if before else None)[0] < 300
+        return True
+
+    words = {"delete": ["delete"], "server-side": ["apply", "--server-side"]}.get(action, ["apply"])
+    flags = ["--request-timeout=2m"] * (transport == "rest")
+    done = run_through_balancer(server, tmp_path, [own], *words, *flags, is_cut=undo_and_cut)
+    is_unknown = transport == "rest" or action == "delete"
+    assert cuts and data() == before
+    assert (done.returncode, "unknown outcome" in done.stderr, not done.stdout) == (is_unknown,) * 3, done
+
+
+def test_a_repeated_apply_still_takes_over_the_client_side_fields(server, tmp_path):
+    path = "/api/v1/namespaces/default/secrets/taken"
+    first = secret("taken", data={"old": "YQ=="})
+    assert run_through_balancer(server, tmp_path, [first], "apply", is_cut=lambda _: False).returncode == 0
+    cuts = []
+
+    def cut(number):
+        if cuts or "new" not in server.get(path)["data"]:
+            return False
+        cuts.append(number)
+        return True
+
+    second = secret("taken", data={"new": "YQ=="})
+    done = run_through_balancer(server, tmp_path, [second], "apply", "--server-side", is_cut=cut)
+    assert cuts and (done.returncode, done.stdout) == (0, "secret/taken configured\n"), done
+    assert server.get(path)["data"] == second["data"]
+
+
 def check_effects(bulk, plane, interrupt):
     """Interrupts a stream with every kind of operation, and compares each effect with the stored objects."""
     kinds = ("create", "update", "apply", "merge", "json", "delete")

@@ -130,7 +130,8 @@ def test_nothing_is_dropped_silently(server: Wire) -> None:
     subprocess.run(encode, input=source, text=True, check=True)
     assert server.run("submit", "--dry-run", "-f", str(encoded)).stderr == "1 of 1 objects created (dry run)\n"
 
-    assert "2 of 7 objects created (dry run); 5 not checked" in server.submit(SHOP, "--dry-run")
+    said = server.submit(SHOP, "--dry-run", status=1)
+    assert "2 of 7 objects created (dry run)" in said and said.count("not checked") == 5
     assert "7 of 7 objects created" in server.submit(SHOP)
     assert server.run("apply", "-f", "-", stdin=SHOP).returncode == 0
     assert list(server.objects("bt,svc", "jobs.batch", "-n", "shop", "-o", "yaml")) == [
@@ -145,8 +146,9 @@ def test_nothing_is_dropped_silently(server: Wire) -> None:
     server.submit(METRICS)
     many = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"m{number}"}} for number in range(501)]
     server.submit(yaml.safe_dump_all(many), "-n", "shop")
-    left_out = "down.example.com/v1 is left out"
+    left_out = "the export lacks the objects of down.example.com/v1"
     done = eventually(lambda: left_out in (done := server.run("export")).stderr and done)
+    assert done.returncode == 69
     assert set(by_name(done.stdout)) == {
         *(f"ConfigMap/m{number}" for number in range(501)),
         *("Namespace/shop", "Boat/ferry", "Service/web", "Service/db", "Endpoints/web", "Job/once", "ConfigMap/typo"),
@@ -265,4 +267,55 @@ def test_objects_with_stale_uids_keep_their_data(tmp_path: pathlib.Path) -> None
     dns = "apiVersion: v1\nkind: Service\nmetadata: {name: kube-dns, namespace: kube-system}\n"
     assert "failed to allocate IP" in new.submit(dns + "spec: {clusterIP: 172.20.0.10, ports: [port: 53]}", status=1)
     role = "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: view}\n"
-    assert 'the cluster keeps its own "view"' in new.submit(role)
+    assert 'the cluster has its own "view"' in new.submit(role, status=1)
+
+
+OWNED = """
+{apiVersion: v1, kind: Namespace, metadata: {name: shop}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: task, namespace: shop}
+spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}, suspend: true}
+---
+apiVersion: v1
+kind: List
+items:
+- {apiVersion: v1, kind: Secret, stringData: {TOKEN: abc}, metadata: &controlled {name: task, namespace: shop,
+   ownerReferences: [{apiVersion: batch/v1, kind: Job, name: task, controller: true}]}}
+- {apiVersion: v1, kind: ConfigMap, metadata: *controlled}
+- {apiVersion: v1, kind: ServiceAccount, metadata: *controlled}
+- {apiVersion: v1, kind: Service, spec: {clusterIP: None}, metadata: {name: task, namespace: shop,
+   ownerReferences: [{apiVersion: batch/v1, kind: Job, name: task}]}}
+"""
+
+
+def test_a_copy_has_what_no_controller_creates_again(tmp_path: pathlib.Path) -> None:
+    old, old_kubectl = start(tmp_path / "old")
+    new, kubectl = start(tmp_path / "new")
+    old.submit(OWNED, "--atomic")
+    pull = '{"imagePullSecrets": [{"name": "registry"}]}'
+    eventually(lambda: old_kubectl("patch", "-n", "shop", "serviceaccount", "default", "-p", pull))
+    exported = old.export("-n", "shop")
+    assert "# objects written without their owner references: 3" in exported and "ownerReferences" not in exported
+    names = {"Namespace/shop", "ServiceAccount/default", "Job/task", "Secret/task", "ConfigMap/task", "Service/task"}
+    assert set(by_name(exported)) == names
+    assert new.submit(exported) == "6 of 6 objects created\n"
+    assert kubectl.json("get", "-n", "shop", "secret", "task")["data"] == {"TOKEN": "YWJj"}
+    assert kubectl.json("get", "-n", "shop", "sa", "default")["imagePullSecrets"] == [{"name": "registry"}]
+
+    # In a namespace that exists, the account is not changed.
+    account = by_name(exported)["ServiceAccount/default"]
+    assert "1 skipped" in new.submit(yaml.safe_dump(account))
+    account["imagePullSecrets"] = [{"name": "other"}]
+    assert 'the cluster has its own "default"' in new.submit(yaml.safe_dump(account), status=1)
+    assert kubectl.json("get", "-n", "shop", "sa", "default")["imagePullSecrets"] == [{"name": "registry"}]
+
+
+def test_an_export_has_what_was_added_to_the_default_roles(tmp_path: pathlib.Path) -> None:
+    wire, kubectl = start(tmp_path / "server")
+    rule = "[{op: add, path: /rules/-, value: {nonResourceURLs: [/mine], verbs: [get]}}]"
+    kubectl("patch", "clusterrole", "system:discovery", "--type=json", "-p", rule)
+    kubectl("create", "clusterrole", "add-on", "--verb=get", "--resource=pods")
+    kubectl("label", "clusterrole", "add-on", "kubernetes.io/bootstrapping=rbac-defaults")
+    assert set(wire.objects()) == {"ClusterRole/system:discovery", "ClusterRole/add-on"}

@@ -232,6 +232,14 @@ def test_a_webhook_finds_the_earlier_objects(kubeconfig, tmp_path, transport):
         assert "labels" not in place.kubectl.json("get", "boat", "e")["metadata"]
 
 
+def test_a_claim_does_not_overtake_its_quota(plane):
+    place = Namespace(plane.kubeconfig, "limited")
+    quota = manifest("ResourceQuota", "q", "spec: {hard: {requests.storage: 1Gi}}")
+    spec = "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Gi}}}"
+    text = joined(deployment(), quota, manifest("PersistentVolumeClaim", "big", spec))
+    assert "exceeded quota" in place.apply(text, status=1)
+
+
 def test_a_node_port_moves_to_a_later_service(place):
     ports = range(30100, 30140, 2)
     place.apply(joined(*(service(f"old-{port}", port) for port in ports)))
@@ -250,7 +258,7 @@ def test_a_lost_response_leaves_no_object_unsent(mode):
         def do_PATCH(self):
             body = self.body()
             patched.append(body["metadata"]["name"])
-            if patched[-1] != "c3" or patched.count("c3") > 1:
+            if patched[-1] != "c3":
                 self.respond(200, body)
 
         do_POST = do_PATCH
@@ -259,8 +267,8 @@ def test_a_lost_response_leaves_no_object_unsent(mode):
     with running(Server) as port:
         words = ["-s", f"http://127.0.0.1:{port}", "--kubeconfig=/dev/null", "apply", mode, "-f-"]
         done = wire(*words, source=joined(*map(settings, names)))
-    assert (done.returncode, done.stdout) == (0, "".join(f"configmap/{name} created\n" for name in names)), done.stderr
-    assert sorted(patched) == sorted([*names, "c3"])
+    assert done.stdout == "".join(f"configmap/{name} created\n" for name in names if name != "c3"), done.stderr
+    assert done.returncode == 1 and done.stderr.count("unknown outcome") == 1 and sorted(patched) == sorted(names)
 
 
 # Pruning
@@ -415,6 +423,15 @@ def test_diff_shows_pruned_objects_and_those_of_new_namespaces_and_kinds(place):
     done = wire("--kubeconfig", place.kubeconfig, "diff", "-f-", "-ojson", source=text)
     assert done.returncode == 1 and json.loads(done.stdout)["added"] == 4 and "2 not checked" in done.stderr
     assert wire("--kubeconfig", place.kubeconfig, "diff", "-f-", source=inner).returncode == 2
+
+
+def test_a_dry_run_fails_for_an_object_that_it_cannot_check(kubeconfig):
+    inner = manifest("Service", "s", "  namespace: fresh\nspec: {ports: [{port: 80000}]}")
+    dinghy = manifest("Dinghy", "d", version="example.com/v1")
+    for needed, unchecked in ((manifest("Namespace", "fresh"), inner), (definition("Dinghy"), dinghy)):
+        for flags in (("--dry-run=server",), ("--dry-run=server", *SERVER_SIDE)):
+            done = wire("--kubeconfig", kubeconfig, "apply", *flags, "-f-", source=joined(needed, unchecked))
+            assert (done.returncode, done.stdout.count(" created")) == (1, 1) and "create that first" in done.stderr
 
 
 def test_diff_warns_about_an_unknown_field(place):

@@ -84,6 +84,27 @@ struct SubmissionTests {
         #expect(try await rounds(of: [job, rule, job].joined(separator: "\n---\n")) == [1, 2, 3])
     }
 
+    @Test(
+        "lets nothing overtake a rule that follows a workload",
+        arguments: [webhook(for: "jobs"), quota], ["PersistentVolumeClaim", "Secret", "ServiceAccount"])
+    func ruleAfterWorkload(rule: String, kind: String) async throws {
+        let text = ["{apiVersion: v1, kind: Pod, metadata: {name: p}}", rule, Self.object(kind)]
+        #expect(try await rounds(of: text.joined(separator: "\n---\n")) == [1, 2, 3])
+    }
+
+    @Test("moves a namespace ahead of a rule only for an object that needs it")
+    func namespaces() async throws {
+        let text = [
+            Self.quota, Self.webhook(for: "namespaces"), Self.object("Secret", "namespace: b"),
+            Self.object("Namespace", name: "b"), Self.object("Namespace", name: "default"),
+        ]
+        #expect(try await rounds(of: text.joined(separator: "\n---\n")) == [2, 3, 5, 4, 1])
+    }
+
+    private static func object(_ kind: String, _ metadata: String = "", name: String = "new") -> String {
+        "{apiVersion: v1, kind: \(kind), metadata: {name: \(name), \(metadata)}}"
+    }
+
     /// Returns the number of the request in which each object is sent.
     private func rounds(of text: String) async throws -> [Int] {
         let manifests = try ManifestReader.read(Array(text.utf8), file: "a.yaml").map { try $0.get() }

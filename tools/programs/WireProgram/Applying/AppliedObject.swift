@@ -13,7 +13,7 @@ struct AppliedObject {
     let manifest: Manifest
     /// Nil if it was not read.
     let before: WriteOutcome?
-    /// Nil if a dry run could not check it, because its namespace or its kind is new.
+    /// Nil if a diff could not check it, because its namespace or its kind is new.
     let after: WriteOutcome?
     /// Of a server-side apply; nil for a client-side one.
     let manager: String?

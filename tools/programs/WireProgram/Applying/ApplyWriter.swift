@@ -85,7 +85,6 @@ struct ApplyWriter {
         }
         var outcomes: [WriteOutcome] = []
         try await cluster.write(batch, settings) { outcomes += $0 }
-        if writes.contains(where: \.isDoubtful) { try await addObjects(to: &outcomes, of: writes) }
         guard var failed = outcomes.first(where: { $0.id >= patchIDs && !$0.isSuccess && $0.code != 424 })
         else { return outcomes.filter { $0.id < patchIDs } }
         failed.id -= patchIDs
@@ -93,20 +92,6 @@ struct ApplyWriter {
         let isOfWholeBatch = outcomes.allSatisfy { $0.code != 424 }
         return isOfWholeBatch
             ? outcomes.filter { $0.id < patchIDs } : [failed] + Self.dependents(of: failed, among: writes)
-    }
-
-    /// Reads the objects of a batch that may have been a repetition, whose outcomes would have only their names.
-    private func addObjects(to outcomes: inout [WriteOutcome], of writes: [Cluster.Write]) async throws {
-        guard outcomes.allSatisfy(\.isSuccess), !settings.isDryRun else { return }
-        var current: [Int: WriteOutcome] = [:]
-        try await cluster.request(writes.map { $0.with(.read) }, settings) { $0.forEach { current[$0.id] = $0 } }
-        for (index, outcome) in outcomes.enumerated() {
-            guard let read = current[outcome.id], read.metadata.text("uid") == outcome.metadata.text("uid") else {
-                continue
-            }
-            outcomes[index].object = read.object
-            outcomes[index].metadata = read.metadata
-        }
     }
 
     private static func dependents(of failure: WriteOutcome, among writes: [Cluster.Write]) -> [WriteOutcome] {

@@ -103,6 +103,7 @@ struct ClientSideWriter {
         await submission.send { [cluster] in try await cluster.write($0, deleting, receive: $1) }
         guard submission.hasSucceeded else {
             var outcome: WriteOutcome = rejection
+            outcome.isUnknown = submission.unknownCount > 0
             outcome.message += "; --force could not delete it: \(submission.messages.joined(separator: "; "))"
             return outcome
         }

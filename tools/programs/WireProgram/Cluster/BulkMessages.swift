@@ -15,10 +15,11 @@ enum BulkMessages {
 
     /// - Parameters:
     ///   - writes: All have the same field manager.
+    ///   - deliveryID: The same for all attempts of the writes.
     ///   - resources: The resource of each patch and delete, by its ID.
-    static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings, resources: [Int: String])
-        -> [UInt8]
-    {
+    static func batch(
+        _ writes: [Cluster.Write], _ settings: WriteSettings, deliveryID: String, resources: [Int: String]
+    ) -> [UInt8] {
         var batch = FieldWriter()
         for write in writes {
             batch.addMessage(2) { operation in
@@ -67,8 +68,11 @@ enum BulkMessages {
         batch.add(10, settings.isDryRun)
         batch.add(11, settings.runID)
         batch.add(12, true)  // nobody resumes the run
-        // A run has only one atomic batch, so each attempt belongs to the same delivery.
-        if settings.isAtomic { batch.add(13, settings.runID) }
+        // A create has the mark of its run, and a delete has none.
+        let needsDelivery: Bool = writes.contains { write in
+            if case .delete = write.action { false } else { write.action != .create }
+        }
+        if settings.isAtomic || needsDelivery { batch.add(13, deliveryID) }
         return batch.bytes
     }
 

@@ -28,8 +28,12 @@ struct WriteSettings: Sendable {
     var fieldManager: String = Cluster.userAgent
     /// Whether a success needs more of its object than the metadata.
     var returnsObjects: Bool = false
+    /// Whether a dry run accepts an object that it cannot check, because its namespace or its kind is new.
+    var acceptsUnchecked: Bool = false
     /// Begins the request ID of each create, so that the bulk service recognizes a repetition.
-    let runID: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
+    let runID: String = Self.randomID()
+
+    static func randomID() -> String { "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))" }
 
     var isDryRun: Bool { dryRun != .none }
     /// Whether each success has the object's metadata.
@@ -37,6 +41,14 @@ struct WriteSettings: Sendable {
 
     func namespace(of manifest: Manifest) -> String {
         manifest.identity.namespace.isEmpty ? namespace : manifest.identity.namespace
+    }
+
+    /// The identity of the stored object. A custom kind counts as namespaced.
+    func place(of manifest: Manifest) -> ObjectIdentity {
+        var identity: ObjectIdentity = manifest.identity
+        let isNamespaced: Bool = Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
+        identity.namespace = isNamespaced ? namespace(of: manifest) : ""
+        return identity
     }
 }
 
@@ -59,6 +71,12 @@ struct WriteOutcome: Sendable {
 
     /// Whether the write may have taken effect although it has failed.
     var isUnknown: Bool = false
+    /// Whether an earlier attempt may have taken effect, so that a success may have only the object's names.
+    var isRepetition: Bool = false
+    /// Whether the time for retries is over.
+    var hasTimedOut: Bool = false
+    /// Whether a create is not needed, because the cluster has the object by itself.
+    var isSkipped: Bool = false
 
     var isSuccess: Bool { (200..<300).contains(code) }
 
@@ -90,13 +108,13 @@ struct WriteOutcome: Sendable {
     }
 }
 
-/// A request or a call of the bulk service has ended early. The objects without an outcome can be sent again.
+/// A request or a call of the bulk service has ended early. A ``Delivery`` decides what is sent again.
 struct LostConnection: Error {
     let failure: CommandError
     /// The objects that may have reached the server.
     let sentIDs: [Int]
-    /// False for a server up to 0.5.0, which does not record its creates. Nobody could recognize their repetitions.
-    var areCreatesRecorded: Bool = true
+    /// Whether the server marks the writes that it executes. The REST API and members up to 0.5.0 do not.
+    var hasMarks: Bool = true
 }
 
 extension Cluster {
@@ -140,14 +158,36 @@ extension Cluster {
             let served = try await served(writes, receive)
             return receive(served.map { WriteOutcome(id: $0.write.id, code: 200, object: $0.write.manifest.bytes) })
         }
-        if hasBulkService { return try await writeInBulk(writes, settings, receive) }
-        guard !settings.isAtomic else {
+        guard hasBulkService || !settings.isAtomic else {
             // A server that cannot be reached is reported as that.
             _ = try await resources(of: writes.map(\.manifest))
             throw CommandError(
                 .usage, "--atomic needs Martlet's bulk service, which \(kubeconfig.authority) does not have")
         }
-        try await request(writes, settings, receive: receive)
+        let deliveryID: String = WriteSettings.randomID()
+        var isRetry: Bool = false
+        var repeated: [WriteOutcome] = []
+        defer { receive(repeated) }
+        var delivery = Delivery(writes, settings)
+        try await delivery.send(
+            by: { waiting, deliver in
+                if hasBulkService { return try await writeInBulk(waiting, settings, deliveryID, deliver) }
+                if exchange(&isRetry, with: true) { try await checkIsReachable() }
+                try await request(waiting, settings, receive: deliver)
+            },
+            receive: { outcomes in
+                func lacksObject(_ one: WriteOutcome) -> Bool { one.isSuccess && one.isRepetition }
+                guard settings.returnsMetadata else { return receive(outcomes) }
+                repeated += outcomes.filter(lacksObject)
+                receive(outcomes.filter { !lacksObject($0) })
+            })
+        guard !repeated.isEmpty else { return }
+        let manifests: [Int: Manifest] = Dictionary(uniqueKeysWithValues: writes.map { ($0.id, $0.manifest) })
+        for (index, read) in try await current(repeated.compactMap { manifests[$0.id] }).enumerated()
+        where read.metadata.text("uid") == repeated[index].metadata.text("uid") {
+            repeated[index].object = read.object
+            repeated[index].metadata = read.metadata
+        }
     }
 
     /// Returns the writes whose kinds the server has. The others get their outcomes.
@@ -168,7 +208,15 @@ extension Cluster {
 
     // MARK: REST
 
-    /// Does the same with one request for each object.
+    /// A request that gets no response has an unknown outcome, so none is sent to a server that is down.
+    private func checkIsReachable() async throws {
+        do { _ = try await client.response(to: RESTRequest(method: "GET", target: "/version")) } catch {
+            throw LostConnection(
+                failure: CommandError(.unavailable, "\(kubeconfig.authority): \(error.message)"), sentIDs: [])
+        }
+    }
+
+    /// Makes one attempt, with one request for each object.
     func request(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
         var unsent = try await served(writes, receive)[...]
         var lost: [WriteOutcome] = []
@@ -191,10 +239,11 @@ extension Cluster {
             }
         }
         guard let first = lost.first else { return }
-        throw LostConnection(failure: CommandError(.unavailable, first.message), sentIDs: lost.map(\.id))
+        let sentIDs: [Int] = settings.isDryRun ? [] : lost.map(\.id)
+        throw LostConnection(failure: CommandError(.unavailable, first.message), sentIDs: sentIDs, hasMarks: false)
     }
 
-    /// The code of the outcome is 0 if a write that can be repeated has got no response.
+    /// The code of the outcome is 0 if a write has got no response.
     private func request(_ write: Write, _ resource: APIResource, _ settings: WriteSettings) async throws
         -> WriteOutcome
     {
@@ -235,15 +284,13 @@ extension Cluster {
         } catch {
             guard error.code != 0 else {
                 let message: String = "\(kubeconfig.authority): \(error.message)"
-                guard settings.action != .create, write.action != .read else {
-                    throw CommandError(.unavailable, message)
-                }
+                guard write.action != .read else { throw CommandError(.unavailable, message) }
                 return WriteOutcome(id: id, message: message)
             }
             outcome.reason = error.reason.rawValue
             outcome.message = error.message
             outcome.add(error.details)
-            outcome.inferEffect(isRepeatable: settings.action != .create)
+            outcome.inferEffect(isRepeatable: settings.isDryRun || write.action.isRepeatable(withMarks: false))
         }
         guard outcome.isSuccess, settings.returnsMetadata else { return outcome }
         do { try outcome.add(object: body) } catch { throw unreadable(path) }
@@ -269,9 +316,9 @@ extension Cluster {
 
     // MARK: The bulk service
 
-    private func writeInBulk(_ writes: [Write], _ settings: WriteSettings, _ receive: ([WriteOutcome]) -> Void)
-        async throws
-    {
+    private func writeInBulk(
+        _ writes: [Write], _ settings: WriteSettings, _ deliveryID: String, _ receive: ([WriteOutcome]) -> Void
+    ) async throws {
         // Only creates and applies have the object, from which the server takes the resource.
         var failedIDs: Set<Int> = []
         let named = try await served(writes.filter(\.action.needsResource)) { outcomes in
@@ -286,16 +333,15 @@ extension Cluster {
         {
             throw LostConnection(failure: failure, sentIDs: [])
         }
-        let areCreatesRecorded: Bool = try await checkRecording(of: writes, by: call)
+        let hasMarks: Bool = try await checkMarks(for: writes, by: call)
         let batches: [[Write]] = settings.isAtomic ? [writes] : Self.batches(of: writes)
         let sending = Task { () -> [Int] in
             var sentIDs: [Int] = []
             for batch in batches {
                 sentIDs += batch.map { $0.id }
                 // Reading the results throws the reason.
-                do { try await call.send(BulkMessages.batch(batch, settings, resources: resources)) } catch {
-                    return sentIDs
-                }
+                let message: [UInt8] = BulkMessages.batch(batch, settings, deliveryID: deliveryID, resources: resources)
+                do { try await call.send(message) } catch { return sentIDs }
             }
             await call.finish()
             return sentIDs
@@ -306,7 +352,7 @@ extension Cluster {
             // An atomic batch calls the webhooks of all its objects before its only result.
             while let message = try await settings.isAtomic ? call.nextMessage() : Self.nextMessage(of: call) {
                 var outcomes: [WriteOutcome] = try BulkMessages.outcomes(message)
-                for index in outcomes.indices where outcomes[index].isUnknown && !areCreatesRecorded {
+                for index in outcomes.indices where outcomes[index].isUnknown && !hasMarks {
                     outcomes[index].retryAfterSeconds = 0
                 }
                 receive(outcomes)
@@ -321,13 +367,12 @@ extension Cluster {
         let sentIDs: [Int] = await sending.value
         await call.shutdown()
         guard let failure else { return }
-        if isLost { throw LostConnection(failure: failure, sentIDs: sentIDs, areCreatesRecorded: areCreatesRecorded) }
+        if isLost { throw LostConnection(failure: failure, sentIDs: sentIDs, hasMarks: hasMarks) }
         throw failure
     }
 
-    /// Returns whether the server records creates. If not, it gets none that may have taken effect.
-    private func checkRecording(of writes: [Write], by call: GRPCClientCall) async throws -> Bool {
-        guard writes.contains(where: { $0.action == .create }) else { return true }
+    /// Returns whether the server marks the writes that it executes. If not, it gets none that may have taken effect.
+    private func checkMarks(for writes: [Write], by call: GRPCClientCall) async throws -> Bool {
         let result: Result<String?, GRPCStatus>? = await within(Self.silenceMax) {
             do throws(GRPCStatus) { return .success(try await call.metadata("martlet-creates")) } catch {
                 return .failure(error)
@@ -338,7 +383,7 @@ extension Cluster {
         case .success(.some): return true
         case .success(nil):
             guard writes.contains(where: \.isDoubtful) else { return false }
-            problem = "the server is too old to repeat a create safely"
+            problem = "the server is too old to repeat a write safely"
         case .failure(let status): problem = "\(status.message) (\(status.code))"
         case nil: problem = "the server has not responded for \(Self.silenceMax)"
         }

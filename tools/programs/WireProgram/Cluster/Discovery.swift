@@ -96,7 +96,7 @@ struct Discovery {
     /// In the server's order of preference.
     private var all: [APIResource] = []
     /// The API versions that did not respond, with the reason.
-    private var unavailable: [(apiVersion: String, reason: String)] = []
+    private(set) var unavailable: [(apiVersion: String, reason: String)] = []
 
     init(of cluster: Cluster) async throws {
         for apiVersion in try await cluster.client.apiVersions() {
@@ -122,7 +122,6 @@ struct Discovery {
             storageVersions[definition.text("metadata", "name")] =
                 "\(definition.text("spec", "group"))/\(version ?? "")"
         }
-        for (apiVersion, reason) in unavailable { LogOutput.writeLine("warning: \(apiVersion) is left out: \(reason)") }
         return preferred.filter { $0.verbs.isSuperset(of: ["create", "list", "delete"]) }.compactMap { resource in
             if let version = storageVersions[resource.qualifiedName] {
                 return all.first { $0.name == resource.name && $0.apiVersion == version } ?? resource

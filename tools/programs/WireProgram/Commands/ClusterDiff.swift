@@ -49,6 +49,7 @@ struct ClusterDiff: AsyncParsableCommand {
     private func compare(_ objects: PlacedObjects) async throws -> Bool {
         var settings: WriteSettings = flags.settings(for: objects, dryRun: .server)
         settings.fieldValidation = .warn
+        settings.acceptsUnchecked = true
         let application = try await Application(
             of: objects, flags, settings, compares: true, revise: Self.withoutSecrets)
         let (obsolete, denial) = try await application.obsolete()

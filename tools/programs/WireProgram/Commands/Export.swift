@@ -1,5 +1,6 @@
 import APIErrors
 import ArgumentParser
+import CommandSupport
 import Glibc
 import KubeClient
 import Manifests
@@ -11,8 +12,8 @@ struct Export: AsyncParsableCommand {
         abstract: "Write the objects of a cluster to a file for `submit`.",
         discussion: """
             The output has nothing that is valid only in this cluster: no status, UIDs, cluster IPs or node names. \
-            It omits objects that their owners create again, and objects that every cluster has. Volumes get the \
-            reclaim policy Retain, so that the copy cannot delete the original's data.
+            It omits objects that every cluster has, and those that a controller owns, except Secrets, ConfigMaps and \
+            claims. Volumes get the reclaim policy Retain, so that the copy cannot delete the original's data.
             """)
 
     @Argument(help: "Resources such as deployments, cm,svc or apps/v1/deployments. Default: all that can be created.")
@@ -30,7 +31,12 @@ struct Export: AsyncParsableCommand {
         try await reporting {
             var writer = try output.writer(indentsJSON: false)
             var objects: [ValueMap] = []
-            try await Cluster.connect(to: cluster.loaded()) { objects = try await read(from: $0) }
+            var missing: [String] = []
+            try await Cluster.connect(to: cluster.loaded()) { cluster in
+                let discovery = try await Discovery(of: cluster)
+                objects = try await read(from: cluster, discovery)
+                if resources.isEmpty { missing = discovery.unavailable.map { "\($0.apiVersion) (\($0.reason))" } }
+            }
             let copy = ClusterCopy(of: objects, isComplete: resources.isEmpty, includesOwned: includeOwned)
             // What a complete copy lacks is routine, and stays out of the logs of scripts.
             let hasComments: Bool = resources.isEmpty && writer.format == .yaml && !copy.objects.isEmpty
@@ -41,11 +47,16 @@ struct Export: AsyncParsableCommand {
             }
             try writer.write()
             if !hasComments || isatty(STDERR_FILENO) == 1 { for note in copy.notes { LogOutput.writeLine(note) } }
+            guard missing.isEmpty else {
+                throw CommandError(
+                    .unavailable,
+                    "the export lacks the objects of \(missing.joined(separator: ", ")): "
+                        + "repair or delete the APIService, and export again")
+            }
         }
     }
 
-    private func read(from cluster: Cluster) async throws -> [ValueMap] {
-        let discovery = try await Discovery(of: cluster)
+    private func read(from cluster: Cluster, _ discovery: Discovery) async throws -> [ValueMap] {
         let wanted: [APIResource] =
             resources.isEmpty
             ? try await discovery.stored(in: cluster).filter { resource in

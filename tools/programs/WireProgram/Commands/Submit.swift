@@ -42,7 +42,8 @@ struct Submit: AsyncParsableCommand {
             var submission = Submission(loading: manifests, settings)
             try await Cluster.connect(to: kubeconfig) { cluster in
                 if let namespace { submission.confine(to: namespace, try await Scopes(of: manifests, in: cluster)) }
-                await submission.send { try await cluster.write($0, settings, receive: $1) }
+                var writer = LoadWriter(cluster: cluster, settings: settings)
+                await submission.send { try await writer.write($0, receive: $1) }
                 try submission.report(withSummary: true)
             }
         }

@@ -6,6 +6,7 @@ struct ClusterCopy {
     /// In the order of their creation.
     private(set) var objects: [ValueMap] = []
     private var ownedCount = 0
+    private var orphanCount = 0
     private var standardCount = 0
     private var retainedCount = 0
 
@@ -33,10 +34,11 @@ struct ClusterCopy {
             } else if isComplete, identity.qualifiedKind == "Endpoints", !withoutSelector.contains(Self.path(original))
             {
                 ownedCount += 1
-            } else if !includesOwned, Self.isCreatedByOwner(original, identity) {
+            } else if !includesOwned, Self.isLeftToOwner(original, identity) {
                 ownedCount += 1
             } else {
                 var object: ValueMap = original
+                if object.removeOwners() { orphanCount += 1 }
                 object.makePortable()
                 if object.retainStorage() { retainedCount += 1 }
                 stages[CreationOrder(of: identity), default: []].append(object)
@@ -50,8 +52,10 @@ struct ClusterCopy {
         var notes: [String] = []
         if standardCount > 0 { notes.append("objects left out because every cluster has them: \(standardCount)") }
         if ownedCount > 0 {
-            notes.append("objects left out because their owners create them: \(ownedCount) (see --include-owned)")
+            notes.append(
+                "objects left out because a controller, a pod or a node owns them: \(ownedCount) (see --include-owned)")
         }
+        if orphanCount > 0 { notes.append("objects written without their owner references: \(orphanCount)") }
         if retainedCount > 0 {
             notes.append(
                 "volumes and snapshots set to Retain, so that the copy cannot delete their data: \(retainedCount)")
@@ -69,13 +73,14 @@ struct ClusterCopy {
             || identity.qualifiedKind == "Secret" && object.text("type") == "bootstrap.kubernetes.io/token"
     }
 
-    /// An owner would create an empty volume, so those with data are copied. That of a pod ends with the pod.
-    private static func isCreatedByOwner(_ object: ValueMap, _ identity: ObjectIdentity) -> Bool {
+    /// Only a controller creates an object again, and not its data. What a pod or a node owns ends with it.
+    private static func isLeftToOwner(_ object: ValueMap, _ identity: ObjectIdentity) -> Bool {
         let owners: [ValueMap] = object.maps("metadata", "ownerReferences")
         switch identity.qualifiedKind {
-        case "PersistentVolume": return false
+        case "PersistentVolume", "Secret", "ConfigMap": return false
         case "PersistentVolumeClaim": return owners.contains { $0.text("kind") == "Pod" }
-        default: return !owners.isEmpty
+        default:
+            return owners.contains { $0["controller"] == .bool(true) || ["Pod", "Node"].contains($0.text("kind")) }
         }
     }
 }

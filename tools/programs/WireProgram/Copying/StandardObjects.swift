@@ -81,15 +81,39 @@ enum StandardObjects {
         func isLabelled(_ object: ValueMap?) -> Bool {
             object?.text("metadata", "labels", "kubernetes.io/bootstrapping") == "rbac-defaults"
         }
-        guard isLabelled(object) else {
-            guard let initial = builtIn[identity] else { return identity.name.hasPrefix("kubeadm:") ? .unchanged : nil }
-            return isLabelled(ObjectCodec.encode(initial, .json).jsonObject) ? .customized : .unchanged
+        // Another version has other defaults. Nobody has changed them if the server's create is the only write.
+        let writes: [ValueMap] = object.maps("metadata", "managedFields")
+        if isLabelled(object), writes.count == 1, writes[0].text("manager") == "kube-apiserver",
+            !object.text("metadata", "creationTimestamp").utf8.lexicographicallyPrecedes(writes[0].text("time").utf8)
+        {
+            return .unchanged
         }
+        guard let initial = builtIn[identity].flatMap({ ObjectCodec.encode($0, .json).jsonObject }) else {
+            // The label is also on the roles of other versions, and in the manifests of add-ons.
+            return isLabelled(object) ? .customized : identity.name.hasPrefix("kubeadm:") ? .unchanged : nil
+        }
+        guard isLabelled(object) else { return isLabelled(initial) ? .customized : .unchanged }
         let isFrozen: Bool =
             object.text("metadata", "annotations", "rbac.authorization.kubernetes.io/autoupdate") == "false"
-        let known: Set<String>? = builtIn[identity].map { Set(subjects(of: $0).map(\.name)) }
-        let hasMoreSubjects: Bool = object.maps("subjects").contains { known?.contains($0.text("name")) == false }
-        return isFrozen || hasMoreSubjects ? .customized : .unchanged
+        return isFrozen || !grants(of: object).isSubset(of: grants(of: initial)) ? .customized : .unchanged
+    }
+
+    /// Returns each label, subject, selector and permission of a role or a binding. A server restores the missing ones.
+    private static func grants(of object: ValueMap) -> Set<[Value]> {
+        var grants: [[Value]] = object.map("metadata", "labels").entries.map { [.string($0.key), $0.value] }
+        grants += object.maps("subjects").map { subject in ["kind", "namespace", "name"].map { subject[$0] ?? .null } }
+        let selectors: [ValueMap] = object.maps("aggregationRule", "clusterRoleSelectors")
+        // A controller writes the rules of an aggregated role.
+        guard selectors.isEmpty else { return Set(grants + selectors.map { [Value.map($0)] }) }
+        for rule in object.maps("rules") {
+            var permissions: [[Value]] = [[]]
+            for field in ["verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs"] {
+                let values: [Value] = Value.map(rule).items(field)
+                permissions = permissions.flatMap { start in (values.isEmpty ? [.null] : values).map { start + [$0] } }
+            }
+            grants += permissions
+        }
+        return Set(grants)
     }
 
     private static func subjects(of object: Message) -> [RbacV1.Subject] {

@@ -11,7 +11,7 @@ struct Submission {
         case unsent, written
         /// The cluster has the new object by itself, or lacks the one to delete.
         case skipped
-        /// A dry run cannot check it, since it has not stored what the object needs.
+        /// The dry run of a diff cannot check it, since it has not stored what the object needs.
         case unchecked
         /// The message is empty for the other objects of a rejected atomic batch.
         case rejected(String)
@@ -33,14 +33,6 @@ struct Submission {
     /// The namespaces and the versions of custom kinds that this submission has created.
     private var newNamespaces: Set<String> = []
     private var newKinds: Set<ObjectIdentity> = []
-    /// The objects of which an attempt may have taken effect.
-    private var doubtful: Set<Int> = []
-
-    /// A new definition is served after a moment, a busy server asks for a retry, and a server restarts. This is how long
-    /// the objects are sent again while none of them gets its result.
-    private static let retryDurationMax: Duration = .seconds(60)
-    private static let firstPause: Duration = .milliseconds(100)
-    private static let pauseMax: Duration = .seconds(1)
 
     /// Sends the objects as they are.
     init(_ manifests: [Manifest], _ settings: WriteSettings) {
@@ -49,7 +41,7 @@ struct Submission {
         results = manifests.map { Self.problem(of: $0, settings.action).map(Result.rejected) ?? .unsent }
     }
 
-    /// Loads objects that may come from another cluster: repairs them, and skips what every cluster has.
+    /// Loads objects that may come from another cluster: repairs them for a ``LoadWriter``.
     init(loading manifests: [Manifest], _ settings: WriteSettings) {
         var manifests = manifests
         let repairs = ExportRepair.all(for: manifests)
@@ -93,11 +85,8 @@ struct Submission {
 
     // MARK: Sending
 
-    /// As ``Cluster/write(_:_:receive:)``.
-    typealias Writer = ([Cluster.Write], _ receive: ([WriteOutcome]) -> Void) async throws -> Void
-
     /// ``report(withSummary:)`` throws the error that has ended it, if any.
-    mutating func send(by write: Writer) async {
+    mutating func send(by write: Delivery.Writer) async {
         guard !settings.isAtomic || !hasRejections else { return }
         let unsent: [Int] = unsent
         var stages: [[Int]] = CreationOrder.stages(of: unsent, in: manifests, settings)
@@ -116,15 +105,13 @@ struct Submission {
             if case .apply = settings.action { try await repeatRejected(among: order, by: write) }
         } catch let failure as CommandError where failure.status == .unavailable {
             let done: Int = unsent.count { results[$0] != .unsent }
-            let unknown: Int = doubtful.count { results[$0] == .unsent }
-            var text: String = done == 0 ? "\(failure)" : "after \(done) of \(unsent.count) objects: \(failure)"
-            if unknown > 0 { text += "; \(unknown) objects without a result may have been written" }
+            let text: String = done == 0 ? "\(failure)" : "after \(done) of \(unsent.count) objects: \(failure)"
             interruption = CommandError(.unavailable, text)
         } catch { interruption = error }
     }
 
     /// Gives the rejected objects one more attempt, one at a time, since what they need may have been written since.
-    private mutating func repeatRejected(among order: [Int], by write: Writer) async throws {
+    private mutating func repeatRejected(among order: [Int], by write: Delivery.Writer) async throws {
         guard !settings.isAtomic, !settings.isDryRun, hasRejections, results.contains(.written) else { return }
         // An earlier version of an object must not replace a later one.
         let latest: Set<Int> = Set(Dictionary(order.map { (key(of: $0), $0) }) { max($0, $1) }.values)
@@ -142,20 +129,15 @@ struct Submission {
         try await send(rejected, mayOverlap: false, by: write, nil)
     }
 
-    private func key(of index: Int) -> [String] {
-        var identity: ObjectIdentity = manifests[index].identity
-        let isNamespaced: Bool = Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
-        identity.namespace = isNamespaced ? settings.namespace(of: manifests[index]) : ""
-        return identity.key
-    }
+    private func key(of index: Int) -> [String] { settings.place(of: manifests[index]).key }
 
     /// Divides objects so that no retry overtakes a later version of its object, and so that no other kind is sent together
-    /// with a quota, a policy or a webhook configuration.
+    /// with a namespace, a definition, a quota, a policy or a webhook configuration.
     private func steps(of indices: [Int]) -> [[Int]] {
         func rule(_ index: Int) -> String? {
             let identity: ObjectIdentity = manifests[index].identity
             let isRule = identity.qualifiedKind == "ResourceQuota" || identity.group == "admissionregistration.k8s.io"
-            return isRule ? identity.kind : nil
+            return isRule || CreationOrder(of: identity) <= .definitions ? identity.kind : nil
         }
         var steps: [[Int]] = []
         var keys: Set<[String]> = []
@@ -171,69 +153,20 @@ struct Submission {
         return steps
     }
 
-    private mutating func send(_ indices: [Int], mayOverlap: Bool = true, by write: Writer, _ progress: ProgressBar?)
-        async throws
-    {
-        var waiting: [Int] = indices
-        var pause: Duration = Self.firstPause
-        var deadline: ContinuousClock.Instant?
-        while true {
-            let isLast: Bool = deadline.map { $0 <= .now } ?? false
-            var asked: Duration = .zero
-            var later: [Int: WriteOutcome] = [:]
-            var lost: LostConnection?
-            let writes = waiting.map {
-                Cluster.Write(
-                    id: $0, manifest: manifests[$0], action: settings.action, isDoubtful: doubtful.contains($0),
-                    mayOverlap: mayOverlap)
-            }
-            do {
-                try await write(writes) { outcomes in
-                    let isPostponed: Bool = settings.isAtomic && outcomes.contains(where: isTemporary)
-                    for outcome in outcomes where manifests.indices.contains(outcome.id) {
-                        if outcome.isUnknown, !settings.isDryRun { doubtful.insert(outcome.id) }
-                        if isPostponed || isTemporary(outcome) {
-                            later[outcome.id] = outcome
-                            asked = max(asked, .seconds(min(outcome.retryAfterSeconds, 60)))
-                        } else {
-                            record(outcome)
-                            progress?.advance(by: 1)
-                        }
-                    }
-                }
-            } catch let error as LostConnection { lost = error }
-            if let lost, !settings.isDryRun {
-                for id in lost.sentIDs where results[id] == .unsent && later[id] == nil {
-                    doubtful.insert(id)
-                    if !lost.areCreatesRecorded { results[id] = .unknown("\(lost.failure)") }
-                }
-            }
-            let left: [Int] = waiting.filter { results[$0] == .unsent }
-            guard !left.isEmpty else { return }
-            if left.count < waiting.count || deadline == nil {
-                deadline = .now + Self.retryDurationMax
-                pause = Self.firstPause
-            } else if isLast {
-                if let lost { throw lost.failure }
-                guard later.count == left.count else {
-                    throw CommandError(.unavailable, "the server has left objects without a result")
-                }
-                for outcome in later.values { record(outcome) }
-                return
-            }
-            if !settings.isAtomic { waiting = left }
-            try await Task.sleep(for: max(pause, asked))
-            pause = min(pause * 2, Self.pauseMax)
+    private mutating func send(
+        _ indices: [Int], mayOverlap: Bool = true, by write: Delivery.Writer, _ progress: ProgressBar?
+    ) async throws {
+        let writes: [Cluster.Write] = indices.map {
+            Cluster.Write(id: $0, manifest: manifests[$0], action: settings.action, mayOverlap: mayOverlap)
         }
-    }
-
-    private func isTemporary(_ outcome: WriteOutcome) -> Bool {
-        guard !outcome.isSuccess else { return false }
-        let isOfNewKind: Bool = newKinds.contains(manifests[outcome.id].identity.ofKind)
         // What an atomic batch or a dry run defines is not served.
-        let isServedSoon: Bool = isOfNewKind && !settings.isAtomic && !settings.isDryRun
-        return outcome.retryAfterSeconds > 0
-            || isServedSoon && outcome.code == 404 && !outcome.lacksNamespace
+        let soon: Set<ObjectIdentity> = settings.isAtomic || settings.isDryRun ? [] : newKinds
+        let earlyIDs: [Int] = indices.filter { soon.contains(manifests[$0].identity.ofKind) }
+        var delivery = Delivery(writes, settings, earlyIDs: Set(earlyIDs))
+        try await delivery.send(by: write) { outcomes in
+            for outcome in outcomes { record(outcome) }
+            progress?.advance(by: outcomes.count)
+        }
     }
 
     private mutating func record(_ outcome: WriteOutcome) {
@@ -242,9 +175,7 @@ struct Submission {
         warn(outcome.warnings, about: index)
         guard outcome.isSuccess else {
             faultLines[index] = manifest.faultLine(outcome)
-            let last: Result = result(ofFailure: outcome)
-            // No rejection proves that an earlier attempt had no effect: its object may be deleted by now.
-            results[index] = doubtful.contains(index) && last.isRejection ? .unknown(outcome.message) : last
+            results[index] = result(ofFailure: outcome)
             return
         }
         results[index] = .written
@@ -254,41 +185,22 @@ struct Submission {
         if let definition = manifest.definition { newKinds.formUnion(definition.served) }
     }
 
-    private mutating func result(ofFailure outcome: WriteOutcome) -> Result {
+    private func result(ofFailure outcome: WriteOutcome) -> Result {
+        if outcome.isUnknown { return .unknown(outcome.message) }
+        if outcome.isSkipped { return .skipped }
         let manifest: Manifest = manifests[outcome.id]
         let advice = manifest.undeclaredField(outcome)?.suggestion.map { " (\($0))" } ?? ""
         let rejection = Result.rejected(outcome.message + advice)
         guard !settings.isAtomic else { return outcome.code == 424 ? .rejected("") : rejection }
-        if case .delete(let deletion) = settings.action, outcome.isMissing {
-            if doubtful.contains(outcome.id) { return .written }
-            if deletion.ignoresMissing { return .skipped }
-        }
-        let namespace: String = settings.namespace(of: manifest)
-        if settings.isDryRun, outcome.code == 404 {
-            if outcome.lacksNamespace
-                ? newNamespaces.contains(namespace) : newKinds.contains(manifest.identity.ofKind)
-            {
-                return .unchecked
-            }
-        }
-        // Kubernetes allocates the address of a Service before it checks the name.
-        // The Service `kubernetes` exists even if its address is outside the Service CIDR.
-        let hasAddressInUse: Bool =
-            outcome.message.contains("failed to allocate IP")
-            && (manifest.identity.name == "kubernetes" || outcome.message.contains("already allocated"))
-        let isTaken: Bool = outcome.reason == "AlreadyExists" || hasAddressInUse
-        guard settings.action == .create, isTaken, let object = manifest.content else { return rejection }
-        switch StandardObjects.match(object, in: namespace) {
-        case nil: return rejection
-        case .unchanged: return .skipped
-        case .customized:
-            warn(
-                [
-                    "the cluster keeps its own \"\(manifest.identity.name)\": use `apply --field-manager export --force-conflicts` to change it"
-                ], about: outcome.id
-            )
-            return .skipped
-        }
+        if case .delete(let deletion) = settings.action, outcome.isMissing, deletion.ignoresMissing { return .skipped }
+        let lacksNewObject: Bool =
+            outcome.lacksNamespace
+            ? newNamespaces.contains(settings.namespace(of: manifest)) : newKinds.contains(manifest.identity.ofKind)
+        guard settings.isDryRun, outcome.code == 404, lacksNewObject else { return rejection }
+        if settings.acceptsUnchecked { return .unchecked }
+        return .rejected(
+            "not checked, because a dry run does not create its \(outcome.lacksNamespace ? "namespace" : "definition"): "
+                + "create that first, or use `martlet-wire validate`")
     }
 
     mutating func warn(_ texts: [String], about index: Int) {
@@ -297,7 +209,7 @@ struct Submission {
 
     // MARK: Results
 
-    /// The objects that are written, or that a dry run cannot check, in the order of the files.
+    /// The objects that are written, or that a diff cannot check, in the order of the files.
     var accepted: [(index: Int, outcome: WriteOutcome?)] {
         manifests.indices.filter { results[$0] == .written || results[$0] == .unchecked }.map { ($0, successes[$0]) }
     }
@@ -327,7 +239,8 @@ struct Submission {
                 "\(origin.place): \(manifest.identity.kind): warning: \(manifest.located($0))"
             }
             if case .unknown(let message) = results[index] {
-                return texts + ["\(origin.place): \(manifest.identity.kind): unknown outcome: \(message)"]
+                let remedy: String = "check the object before you send it again"
+                return texts + ["\(origin.place): \(manifest.identity.kind): unknown outcome: \(message) (\(remedy))"]
             }
             guard case .rejected(let message) = results[index], !message.isEmpty else { return texts }
             origin.line = faultLines[index] ?? origin.line
