@@ -15,6 +15,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from egress import ConnectProxy
 from kubectl import Kubectl, kubectl_program
 from moving import APPS, BUDGETS, PODS, START_DELAY, Cluster, Object, app, is_ready
 from plane import BIN, ROOT, ControlPlane
@@ -625,6 +626,42 @@ def test_the_result_lists_the_downtime_of_preempted_pods(site: Site) -> None:
     done = site.martlet("drain", nodes[0], "--yes", "--json", "--probation=1s")
     assert done.returncode == 0 and "No downtime" not in done.stderr, done.stderr
     assert json.loads(done.stdout)["downtime"] == ["Deployment default/low", "Service default/low"]
+
+
+def test_the_plan_and_the_result_mention_the_preemption_of_a_bare_pod(site: Site) -> None:
+    first, second = site.only_nodes(2)
+    site.put("big", [first], cpu="3", spec=site.high_priority())
+    container = {"name": "main", "image": "main", "resources": {"requests": {"cpu": "3"}}}
+    metadata = {"name": "bare", "labels": {"app": "bare"}}
+    site.must("POST", PODS, {"metadata": metadata, "spec": {"nodeName": second, "containers": [container]}})
+    eventually(lambda: sum(map(is_ready, site.pods())) == 2)
+    result = json.loads(site.martlet("drain", first, "--yes", "--json", "--probation=1s").stdout)
+    assert result["downtime"] == ["Pod default/bare"] and "preempt other pods" in result["notChecked"][-1]
+
+
+def test_the_result_does_not_deny_downtime_after_an_interrupted_watch(site: Site, tmp_path: pathlib.Path) -> None:
+    with site.only_node() as node:
+        site.serve(["web"])
+    proxy = ConnectProxy(("127.0.0.1", 0))
+    config = site.kubectl.json("config", "view", "--raw", "--flatten")
+    config["clusters"][0]["cluster"]["proxy-url"] = f"http://127.0.0.1:{proxy.server.server_address[1]}"
+    (tmp_path / "config").write_text(json.dumps(config))
+    behind_proxy = Site(site.plane, tmp_path / "config")
+    behind_proxy.started = site.started
+    with contextlib.ExitStack() as stack:
+        stack.callback(proxy.stop)
+        drain = behind_proxy.start("drain", node, "--probation=10s")
+        eventually(site.leftovers)
+        proxy.refuses = True
+        for connection in list(proxy.open):
+            proxy.hang_up(connection)
+        failures = (line for line in drain.stdout if "the pods could not be listed" in line)
+        assert next(failures)
+        time.sleep(3)
+        proxy.refuses = False
+        output = drain.stdout.read()
+    assert drain.wait() == 0, output
+    assert "downtime during that time is unknown" in output and "No downtime" not in output
 
 
 def test_the_last_endpoint_counts_if_its_service_publishes_unready_pods(site: Site) -> None:

@@ -13,6 +13,7 @@ final class ModelCommand: CommandedCluster {
     let settings: MoveSettings
     var isInterrupted = false
     var isKilled = false
+    var isFollowingPods = true
     private(set) var isStepping = false
     private(set) var output: [String] = []
     private(set) var plan: MoveReport?

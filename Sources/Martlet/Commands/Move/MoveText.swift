@@ -99,9 +99,12 @@ struct MoveText: Sendable {
         let count: Int = report.freedNodes.count { !report.emptyNodes.contains($0) }
         let occupied = report.occupiedNodes.filter { node in !remaining.contains { $0.from == node.name } }
         var lines: [String] = ["", goal == .pack ? "\(left), which frees \(count.counting("node"))." : "\(left)."]
-        lines +=
-            report.downtime.isEmpty
-            ? ["No downtime was observed."] : list("Downtime was observed for:", report.downtime)
+        lines += list("Downtime was observed for:", report.downtime)
+        if report.mayHaveMissedDowntime {
+            lines.append("The watch of pods was interrupted, so downtime during that time is unknown.")
+        } else if report.downtime.isEmpty {
+            lines.append("No downtime was observed.")
+        }
         lines += freed
         for node in Set(remaining.filter(\.isLate).map(\.from)).sorted() {
             lines.append("Node \(node) is not empty: pods that ignore the cordon stay, as with kubectl drain.")
@@ -134,7 +137,6 @@ struct MoveText: Sendable {
         fields.add("downtime", json: JSONFields.list(report.downtime.map(JSONFields.quoted)))
         fields.add("waitsFor", json: JSONFields.list(report.waitsFor.map(JSONFields.quoted)))
         fields.add("notChecked", json: JSONFields.list(report.unchecked.map(JSONFields.quoted)))
-        fields.add("preempted", json: JSONFields.list([]))
         fields.add("freedNodes", json: JSONFields.list(report.freedNodes.map(JSONFields.quoted)))
         if let failure = report.failure { fields.add("failure", failure) }
         fields.add("plan", json: report.plan.tree.jsonText)

@@ -116,6 +116,8 @@ struct ClusterFeeds: Sendable {
             && podGroups?.isComplete ?? true && owners?.isComplete ?? true
     }
 
+    var isFollowingPods: Bool { pods.isFollowing }
+
     static let kinds =
         [
             CoreV1.Node.messageType, CoreV1.Pod.messageType, CoreV1.Service.messageType,

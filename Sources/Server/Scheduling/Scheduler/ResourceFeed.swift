@@ -19,6 +19,7 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
     private let isOptional: Bool
     private let updates = Mutex(PendingUpdates<Name, Description>())
     private let newest = Mutex(ResourceVersion(0))
+    private let following = Atomic(true)
 
     init(
         name: @escaping @Sendable (MetaV1.ObjectMeta) -> Name,
@@ -42,6 +43,9 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
     /// All changes up to this revision have been received.
     var revision: ResourceVersion { newest.withLock { $0 } }
 
+    /// False from the end of a watch until the next one has started.
+    var isFollowing: Bool { following.load(ordering: .relaxed) }
+
     func drain() -> [PendingUpdates<Name, Description>.Update] { updates.withLock { $0.drain() } }
 
     /// Watches the resource until the task is cancelled. Calls `notify` when there are updates.
@@ -49,8 +53,9 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
         _ client: any APIClient, _ time: any TimeSource, _ logger: Logger,
         notify: @escaping @Sendable () -> Void
     ) async {
-        let reflector = Reflector(
-            ResourceAddress(Kind.messageType), client: client, time: time, logger: logger)
+        let reflector = Reflector(ResourceAddress(Kind.messageType), client: client, time: time, logger: logger) {
+            self.following.store($0, ordering: .relaxed)
+        }
         let sink: Reflector.Sink = { [self] effect throws(APIError) in
             try apply(effect)
             notify()

@@ -10,16 +10,19 @@ public struct Reflector: Sendable {
     private let client: any APIClient
     private let time: any TimeSource
     private let logger: Logger
+    private let noteFollowing: @Sendable (Bool) -> Void
 
+    /// - Parameter noteFollowing: Gets false when changes stop arriving, and true when they arrive again.
     public init(
         _ address: ResourceAddress, _ selection: Selection = Selection(), client: any APIClient,
-        time: any TimeSource, logger: Logger
+        time: any TimeSource, logger: Logger, noteFollowing: @escaping @Sendable (Bool) -> Void = { _ in }
     ) {
         self.address = address
         self.selection = selection
         self.client = client
         self.time = time
         self.logger = logger
+        self.noteFollowing = noteFollowing
     }
 
     /// Runs until the task is cancelled. One task calls `sink`, in order. If `sink` throws, the resource is listed
@@ -60,6 +63,8 @@ public struct Reflector: Sendable {
                 }
                 isAbsent = true
             case .listFailed(let error): logError(error)
+            case .watching: noteFollowing(true)
+            case .watchEnded, .watchFailed, .event(.error): noteFollowing(false)
             default: break
             }
             var (effect, next) = reflection.step(input)

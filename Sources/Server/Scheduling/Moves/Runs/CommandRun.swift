@@ -8,6 +8,9 @@ import Wire
 
 /// A cluster that a command rebalances or drains.
 protocol CommandedCluster: MovedCluster {
+    /// False while the watch of pods is interrupted.
+    var isFollowingPods: Bool { get }
+
     /// Tells the user what is happening, unless it has said the same before.
     func say(_ line: String)
 }

@@ -52,6 +52,12 @@ extension DrainRun {
         let previews: [String: MovePreview] = try await trial.previews()
         let unreplaced: Set<PodName> = Set(moves.filter { $0.owner == nil || $0.isConfined }.map(\.pod.name))
         let placeless: Set<PodName> = unreplaced.union(moves.map(\.pod.name).filter { lackOfPlace(for: $0) != nil })
+        let priority: Int32 =
+            moves.filter { $0.pod.mayPreempt && lackOfPlace(for: $0.pod.name) != nil }.map(\.pod.priority).max() ?? .min
+        let hasVictims: Bool = try await cluster.ask { [nodes = Set(drain.nodes)] engine in
+            !engine.availability { $0.priority < priority && !nodes.contains($0.nodeName ?? "") }.pods.isEmpty
+        }
+        if hasVictims { report.unchecked.append("whether replacements preempt other pods instead of waiting for room") }
         var entries: [MoveReport.Pod] = []
         for move in moves {
             guard let preview = previews[move.uid] else {

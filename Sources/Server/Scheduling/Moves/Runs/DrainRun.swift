@@ -103,7 +103,7 @@ struct DrainRun: CommandRun {
 
     mutating func finish() async {
         report.explain(open: loop.running)
-        report.downtime = downtime.titles.sorted()
+        downtime.add(to: &report)
         if await refresh(), report.pods.allSatisfy({ $0.hasLeft || $0.isLate }) { report.failure = nil }
     }
 

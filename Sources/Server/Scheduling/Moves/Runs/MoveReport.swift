@@ -46,6 +46,8 @@ package struct MoveReport: Sendable {
     package var plan = MartletSchedulingV1.SchedulingSimulationStatus()
     /// In a plan, the outages of its pods. In a result, what was observed without a ready pod or a majority.
     package var downtime: [String] = []
+    /// Whether the watch of pods was interrupted during the run.
+    package var mayHaveMissedDowntime = false
     /// For whose sake a drain will wait, by the forecast that no other node takes the replacements.
     package var waitsFor: [String] = []
     /// What could not be read.

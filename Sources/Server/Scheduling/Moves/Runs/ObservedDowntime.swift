@@ -9,8 +9,11 @@ import Wire
 ///
 /// It watches those of the moved pods, and of the pods that their replacements could preempt.
 struct ObservedDowntime {
-    private(set) var titles: Set<String> = []
+    private var titles: Set<String> = []
+    private var hasGap: Bool = false
     private var watched: Set<String> = []
+    /// The titles of pods without a controller, which nothing replaces.
+    private var bare: Set<String> = []
     private var namespaces: Set<String> = []
     /// The workloads that had a majority at first, by title.
     private var quorums: [String: (owner: String, replicas: Int)] = [:]
@@ -24,6 +27,7 @@ struct ObservedDowntime {
             engine.availability { $0.priority < priority || workloads.contains($0.workloadTitle) }
         }
         watched = Set(found.ready.filter { $0.value > 0 }.keys)
+        bare = Set(found.pods.filter { $0.owner == nil }.map(\.workloadTitle))
         namespaces = Set(found.pods.map(\.name.namespace))
         for (title, members) in Dictionary(grouping: found.pods.filter(\.needsMajority), by: \.workloadTitle) {
             let owner: String = members[0].owner ?? ""
@@ -38,7 +42,8 @@ struct ObservedDowntime {
     }
 
     /// A replacement may be ready before the next observation, so the evictions of each step count too.
-    mutating func observe(_ events: [MoveEvent], in cluster: any MovedCluster) async {
+    mutating func observe(_ events: [MoveEvent], in cluster: any CommandedCluster) async {
+        if !cluster.isFollowingPods { hasGap = true }
         var evicted: Set<PodName> = []
         for case .evicted(let move, let dependents) in events {
             evicted.insert(move.pod.name)
@@ -48,8 +53,15 @@ struct ObservedDowntime {
             let ready: [String: Int] = try await cluster.ask { [namespaces] engine in
                 engine.availability { namespaces.contains($0.name.namespace) }.ready
             }
-            titles.formUnion(watched.filter { ready[$0, default: .max] < readyMin(of: $0, cluster) })
-        } catch { cluster.warn("downtime could not be observed: \(error.message)") }
+            titles.formUnion(
+                watched.filter { ready[$0, default: bare.contains($0) ? 0 : .max] < readyMin(of: $0, cluster) })
+        } catch { hasGap = true }
+    }
+
+    func add(to report: inout MoveReport) {
+        report.downtime = titles.sorted()
+        report.mayHaveMissedDowntime = hasGap
+        if hasGap { report.unchecked.append("downtime while the watch of pods was interrupted") }
     }
 
     /// A scale-down lowers the majority.

@@ -136,7 +136,7 @@ struct RebalanceRun: CommandRun {
 
     mutating func finish() async {
         report.explain(open: running)
-        report.downtime = downtime.titles.sorted()
+        downtime.add(to: &report)
         report.failure = report.failure ?? futileMove
         await findFreedNodes()
         rebalancing = nil

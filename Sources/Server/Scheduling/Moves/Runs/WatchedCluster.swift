@@ -25,6 +25,7 @@ final class WatchedCluster: CommandedCluster {
     var now: Timestamp { time.now }
     var owners: [String: OwnerDescription] { mirror.owners ?? [:] }
     var markedNodes: MarkedNodes { mirror.markedNodes }
+    var isFollowingPods: Bool { mirror.isFollowingPods }
 
     func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer {
         mirror.ask(body)

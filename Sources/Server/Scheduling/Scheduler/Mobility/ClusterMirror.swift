@@ -77,6 +77,9 @@ package final class ClusterMirror {
     /// Whether all objects have been listed.
     package var isComplete: Bool { feeds.isComplete }
 
+    /// False while the watch of pods is interrupted.
+    package var isFollowingPods: Bool { feeds.isFollowingPods }
+
     private func catchUp() {
         advisor.apply(from: feeds) { input in
             if settings.ignoresBudgets { input.budgets = [] }
