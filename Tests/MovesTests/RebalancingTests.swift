@@ -233,6 +233,30 @@ struct RebalanceTests {
         #expect(world.workloads.map { $0.activePods.map(\.metadata.uid) } == before)
     }
 
+    @Test("does not succeed if the scheduler puts all replicas into one zone", arguments: [true, false])
+    func lostZone(surges: Bool) async throws {
+        let world = try RebalancingWorld(nodes: 4, zones: 2)
+        let web = try await world.add(ModelWorkload("web", allowsSurge: surges), on: ["n0", "n1"])
+        for node in ["n2", "n3"] { try await world.add(ModelWorkload("on-\(node)", allowsSurge: false), on: [node]) }
+        let command: ModelCommand = world.start { $0.plan.maxEvictions = 1 }
+        try await world.run(seconds: 1)
+        let move: MoveReport.Pod = try #require(command.plan?.pods.first)
+        for node in [move.to, move.from == "n0" ? "n1" : "n0"] { world.set(taint: "reserved", true, on: node) }
+        try await world.finish()
+        #expect(!command.hasSucceeded && command.hasSaid("on one node or in one zone"))
+        #expect((web.nodes == ["n0", "n1"]) == surges)
+    }
+
+    @Test("keeps replicas together that were together before its first move")
+    func crowded() async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        let web = try await world.add(ModelWorkload("web", cpu: "100m"), on: ["n0", "n0"])
+        try await world.add(ModelWorkload("pinned", allowsSurge: false), on: ["n1"])
+        let command: ModelCommand = world.start { $0.plan.options?.surviveNodeLoss = false }
+        try await world.finish()
+        #expect(command.hasSucceeded && web.nodes == ["n1", "n1"])
+    }
+
     @Test("neither lists nor cordons a node that the replacement of an evicted pod needs")
     func needed() async throws {
         let world: RebalancingWorld = try await .even(nodes: 3, workloads: 1, replicas: 3, surges: false)

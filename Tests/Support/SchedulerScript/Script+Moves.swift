@@ -25,7 +25,7 @@ extension Script {
             let pod: PodDescription = try required(engine.pod(named: podName(parts[0])))
             var move = PodMove(pod: pod.name, uid: pod.uid, from: try required(pod.nodeName), to: parts[1])
             move.balances = Imbalance.Reason(rawValue: parts[2])
-            limits.placed = PlacedMove(move, pod: pod, replacement: PodName("", ""))
+            limits.placed.append(PlacedMove(move, pod: pod, replacement: PodName("", "")))
         }
         var prices: [String: Double] = [:]
         for parts in words.all("price").map({ $0.split(separator: ":") }) {

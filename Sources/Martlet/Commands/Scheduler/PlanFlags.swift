@@ -37,7 +37,7 @@ struct PlanFlags: ParsableArguments {
     @Flag(
         inversion: .prefixedNo,
         help:
-            "Keep room for the pods of any one node on the others that stay in use. (default: only when martlet rebalance frees nodes)"
+            "Keep room for the pods of any one node on the others that stay in use. (default: when a plan frees nodes, except where advise compares strategies)"
     )
     var surviveNodeLoss: Bool?
 

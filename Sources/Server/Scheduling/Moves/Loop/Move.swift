@@ -64,6 +64,8 @@ struct Move: Sendable {
     var hasLeft: Bool = false
     /// The name of its replacement, once that has a node.
     var replacement: String?
+    /// Set from when a step sees the replacement's node until the end of that step.
+    var unjudged: PlacedMove?
     /// Whether the node of that replacement is known to serve the plan.
     var isHelpful: Bool = false
     /// Whether it only remains to give the pod back.

@@ -13,6 +13,7 @@ struct OptionalScope {
     var options: PlanOptions
     /// A replacement on one of these does not help.
     var closedNodes: Set<String> = []
+    var crowding: Crowding = Crowding()
 }
 
 extension MoveLoop {
@@ -60,11 +61,12 @@ extension MoveLoop {
             return Setback(.failed(.notAvailable), "pod \(name) has no ready replacement after \(seconds) seconds")
         }
         guard !new.spec.nodeName.isEmpty, !move.isHelpful else { return nil }
-        if let reason = try await objection(to: new, of: move, scope) {
-            let place: String = "the replacement of pod \(name) has got \(new.spec.nodeName)"
-            return Setback(move.hasLeft ? .futile : .rejected, "\(place), which does not help: \(reason)")
+        var placed: PodMove = move.planned
+        placed.to = new.spec.nodeName
+        if let reason = try await objection(to: placed.to, of: move, scope) {
+            return move.setback(on: placed.to, reason)
         }
-        move.isHelpful = true
+        move.unjudged = PlacedMove(placed, pod: move.pod, replacement: new.name)
         return nil
     }
 
@@ -79,25 +81,43 @@ extension MoveLoop {
         }
     }
 
-    /// Why the node that the scheduler has chosen does not serve the plan; nil if it does.
-    private func objection(to new: CoreV1.Pod, of move: Move, _ scope: OptionalScope) async throws(APIError) -> String?
-    {
-        let node: String = new.spec.nodeName
+    /// Why the node that the scheduler has chosen is outside of the plan; nil if it is not.
+    private func objection(to node: String, of move: Move, _ scope: OptionalScope) async throws(APIError) -> String? {
         if node == move.planned.from || scope.closedNodes.contains(node) { return "that node is to lose pods" }
         let isSelected: Bool = try await cluster.ask { [selector = scope.options.nodes] in
             $0.node(named: node).map { selector.accepts($0.labels) } ?? true
         }
-        guard isSelected else { return "that node does not match the node selector" }
-        guard move.planned.balances != nil else { return nil }
-        var placed: PodMove = move.planned
-        placed.to = node
+        return isSelected ? nil : "that node does not match the node selector"
+    }
+
+    /// Applies the plan's rules to the nodes that replacements have got. That copies the cluster, so it is done for all
+    /// of a step's moves at once.
+    ///
+    /// - Returns: Why a move does not help, by its pod.
+    func objections(to placed: [PlacedMove], _ scope: OptionalScope) async throws(APIError) -> [PodName: String] {
         var limits = ConsolidationLimits()
         limits.options = scope.options
-        limits.options.balances = true
-        limits.placed = PlacedMove(placed, pod: move.pod, replacement: new.name)
-        if let kept = try await cluster.plan(limits).keptNodes.first { return kept.message }
-        // The mark keeps later plans from moving the pod again soon.
-        try await client.annotate(new, [MoveAnnotation.replaces: move.uid])
-        return nil
+        limits.options.balances = placed.contains { !$0.move.freesSource }
+        limits.crowding = scope.crowding
+        limits.placed = placed
+        let kept: [MartletSchedulingV1.KeptNode] = try await cluster.plan(limits).keptNodes
+        var found: [PodName: String] = [:]
+        for one in placed {
+            found[one.pod.name] = kept.first { $0.pod == "\(one.pod.name)" }?.message
+            // The mark keeps later plans from moving the pod again soon.
+            if found[one.pod.name] == nil, !one.move.freesSource, let new = try await client.pod(named: one.replacement)
+            {
+                try await client.annotate(new, [MoveAnnotation.replaces: one.move.uid])
+            }
+        }
+        return found
+    }
+}
+
+extension Move {
+    /// For a replacement that has got the wrong node.
+    func setback(on node: String, _ reason: String) -> Setback {
+        let place: String = "the replacement of pod \(planned.pod) has got \(node)"
+        return Setback(hasLeft ? .futile : .rejected, "\(place), which does not help: \(reason)")
     }
 }

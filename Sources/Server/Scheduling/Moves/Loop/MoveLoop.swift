@@ -66,6 +66,7 @@ struct MoveLoop {
                 moves[move.uid]?.wait = Move.Wait(.request, "a request fails: \(error.message)")
             }
         }
+        await judgePlacements()
         if moves.values.contains(where: { $0.wait?.isPassing != false }) { progressAt = now }
         if scope != nil, now - progressAt > OptionalScope.patience { giveUpWaiting() }
         order = order.filter { moves[$0] != nil }
@@ -73,6 +74,24 @@ struct MoveLoop {
         workloads = workloads.filter { keys.contains($0.key) }
         defer { events = [] }
         return events
+    }
+
+    private mutating func judgePlacements() async {
+        let placed: [PlacedMove] = running.compactMap(\.unjudged)
+        guard let scope, !placed.isEmpty else { return }
+        for one in placed { moves[one.move.uid]?.unjudged = nil }
+        do throws(APIError) {
+            let reasons: [PodName: String] = try await objections(to: placed, scope)
+            for one in placed {
+                guard var move = moves[one.move.uid] else { continue }
+                let setback: Setback? = reasons[one.pod.name].map { move.setback(on: one.move.to, $0) }
+                if let setback { giveUp(&move, setback) } else { move.isHelpful = true }
+                moves[move.uid] = move
+            }
+        } catch {
+            cluster.warn("the nodes of replacements could not be checked: \(error.message)")
+            for one in placed { moves[one.move.uid]?.wait = Move.Wait(.request, "a request fails: \(error.message)") }
+        }
     }
 
     private mutating func giveUpWaiting() {
@@ -204,7 +223,7 @@ struct MoveLoop {
                 giveUp(&move, setback)
                 return true
             }
-            guard new?.state.phase == .settled else { return new == nil && !state.isSettling }
+            guard new?.state.phase == .settled, move.isHelpful else { return new == nil && !state.isSettling }
         }
         guard let new, !node.isEmpty else { return new?.state.unschedulability != nil || !state.isSettling }
         workloads[move.workload]?.replacements.insert(new.pod.metadata.uid)

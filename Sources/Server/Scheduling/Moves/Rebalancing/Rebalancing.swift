@@ -30,7 +30,8 @@ struct Rebalancing {
     init(
         _ moves: [PodMove], options: PlanOptions, probation: Duration, mover: Mover, in cluster: any MovedCluster
     ) async throws(APIError) {
-        loop = MoveLoop(cluster, mover: mover, scope: OptionalScope(options: options))
+        let crowding: Crowding = try await cluster.ask { Crowding(in: $0) }
+        loop = MoveLoop(cluster, mover: mover, scope: OptionalScope(options: options, crowding: crowding))
         unfreed = Set(moves.filter(\.freesSource).map(\.from))
         sources = unfreed.union(moves.filter { $0.balances == .usage }.map(\.from))
         opened = Set(moves.filter { $0.freesSource && $0.opensNode }.map(\.to))

@@ -27,10 +27,10 @@ package struct MarkedNodes: Equatable, Sendable {
 }
 
 extension ClusterSnapshot {
-    /// Removes the taints of rebalancing, and the move that the plan is to judge.
+    /// Removes the taints of rebalancing, and the moves that the plan is to judge.
     mutating func removeOwnChanges(for limits: ConsolidationLimits) {
         removeOwnTaints()
-        limits.placed?.undo(in: &contents)
+        contents.undo(limits.placed)
     }
 
     mutating func removeOwnTaints() {

@@ -23,32 +23,6 @@ public struct PodMove: Equatable, Sendable {
     }
 }
 
-/// A move that balances, and whose replacement has got a node.
-public struct PlacedMove: Equatable, Sendable {
-    /// Its target is that node.
-    public var move: PodMove
-    /// As it was before the move.
-    public var pod: PodDescription
-    public var replacement: PodName
-
-    public init(_ move: PodMove, pod: PodDescription, replacement: PodName) {
-        self.move = move
-        self.pod = pod
-        self.replacement = replacement
-    }
-
-    /// The move identifies the pod.
-    public static func == (left: PlacedMove, right: PlacedMove) -> Bool {
-        left.move == right.move && left.replacement == right.replacement
-    }
-
-    /// Turns the cluster into what it would be without the move.
-    public func undo(in cluster: inout ClusterContents) {
-        cluster.pods.removeAll { $0.name == replacement || $0.name == pod.name }
-        cluster.pods.append(pod)
-    }
-}
-
 /// What a consolidation plan may do.
 public struct ConsolidationLimits: Equatable, Sendable {
     public var evictionsMax: Int
@@ -57,8 +31,10 @@ public struct ConsolidationLimits: Equatable, Sendable {
     public var sparedOwners: Set<String> = []
     /// If there are any, the plan moves pods off these nodes, and does nothing else.
     public var drainedNodes: Set<String> = []
-    /// If there is one, the plan only judges it. It has a kept node if the move does not help.
-    public var placed: PlacedMove?
+    /// If there are any, the plan only judges them. It has a kept node, with the pod, for each that does not help.
+    public var placed: [PlacedMove] = []
+    /// From before the first move of the plan that ``placed`` belongs to.
+    public var crowding = Crowding()
     public var options = PlanOptions()
 
     public init(evictionsMax: Int? = nil, evictionsPerNodeMax: Int? = nil) {

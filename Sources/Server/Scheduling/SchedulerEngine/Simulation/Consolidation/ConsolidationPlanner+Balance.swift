@@ -263,27 +263,6 @@ extension ConsolidationPlanner {
 
     // MARK: Both
 
-    /// Keeps the move's source unless the move helps, and its target passes the rules of a plan.
-    mutating func judge(_ move: PodMove) {
-        var cause: KeptNode.Cause? = .init(.skew, "the spread of its workload would not improve")
-        defer { plan.keptNodes = cause.map { [KeptNode(name: move.from, cause: $0)] } ?? [] }
-        guard let pod = engine.pods[move.pod], case .placed(let source) = pod.state,
-            let target = engine.table.indexByName[move.to]
-        else { return }
-        trial.lift(pod, in: &engine)
-        var helps: Bool = move.balances == .usage
-        for goal in spreadGoals.goals(of: pod.podClass, in: &engine)
-        where goal.reason != .nodes || move.balances == .nodes {
-            var additions: SpreadGoal.Additions = goal.additions(in: &engine)
-            let before: Int = additions.movesNeeded(withPodOn: source)
-            if additions.movesNeeded(withPodOn: target) < before { helps = true }
-        }
-        guard helps else { return }
-        var found: Candidates = candidates(for: pod, among: [target], except: [source])
-        if move.balances == .nodes { keepSpread(of: pod, from: source, includingSoftGoals: true, &found) }
-        cause = found.nodes.isEmpty ? found.cause ?? .init(.noRoom, "that node does not accept the pod") : nil
-    }
-
     private func obstacle(toMoving pod: PodEntry, from node: Int) -> KeptNode.Cause? {
         if let cause = ownAnchor(ofNode: node) ?? anchors.causes(of: pod).first { return cause }
         guard moveIndex[pod.number] == nil else {

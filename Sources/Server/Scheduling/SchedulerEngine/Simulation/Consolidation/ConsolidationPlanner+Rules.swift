@@ -27,8 +27,7 @@ extension ConsolidationPlanner {
         }
         keepPlaces(of: pod, &found)
         keepGPUsUsable(pod, from: origin, &found)
-        keepHeadroom(for: pod, &found)
-        keepBelowUsageLimit(pod, &found)
+        keepRoom(for: pod, &found)
         keepSoftRules(of: pod, from: origin, cache, &found)
         keepSpread(of: pod, from: origin, includingSoftGoals: !limits.options.allows(.softRules), &found)
         return found
@@ -62,6 +61,11 @@ extension ConsolidationPlanner {
                 additions.movesNeeded(withPodOn: $0) > before
             }
         }
+    }
+
+    func keepRoom(for pod: PodEntry, _ found: inout Candidates) {
+        keepHeadroom(for: pod, &found)
+        keepBelowUsageLimit(pod, &found)
     }
 
     private func keepBelowUsageLimit(_ pod: PodEntry, _ found: inout Candidates) {

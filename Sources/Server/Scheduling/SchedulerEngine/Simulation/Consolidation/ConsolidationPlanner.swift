@@ -64,7 +64,7 @@ struct ConsolidationPlanner: ~Copyable {
         gpuRows = engine.table.resourceNames.enumerated().filter { $0.element.namesGPUResource }.map(\.offset)
         isPreferred = Array(repeating: true, count: engine.table.slotCount)
         anchors = MoveBlockers(engine, limits: limits, facts: facts)
-        trial = TrialMoves(engine, facts: facts, successor: successor)
+        trial = TrialMoves(engine, facts: facts, crowding: limits.crowding, successor: successor)
         stranding = Stranding(engine.table)
         targetChanges = TargetChanges(engine.classes.values)
         spreadGoals = SpreadGoals(nodes: limits.options.nodes, separatesReplicas: limits.options.balances)
@@ -79,7 +79,7 @@ struct ConsolidationPlanner: ~Copyable {
 
     mutating func run() {
         guard limits.drainedNodes.isEmpty else { return drain() }
-        if let placed = limits.placed { return judge(placed.move) }
+        guard limits.placed.isEmpty else { return judgePlacedMoves() }
         let before = checkLosses(with: emptyNodes)
         if limits.options.survivesNodeLoss { podsAtRiskMax = podsAtRisk() }
         if limits.options.balances { balance() } else { pack() }

@@ -22,11 +22,13 @@ struct TrialMoves {
     /// By node: what it really uses, without terminating pods. Zero if nothing is measured.
     private(set) var used: [UsedAmounts]
 
-    init(_ engine: borrowing SchedulerEngine, facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription)
-    {
+    init(
+        _ engine: borrowing SchedulerEngine, facts: PlanFacts, crowding: Crowding,
+        successor: @escaping (PodDescription) -> PodDescription
+    ) {
         self.facts = facts
         self.successor = successor
-        workloads = Workload.all(in: engine)
+        workloads = Workload.all(in: engine, earlier: crowding)
         excess = Array(repeating: .zero, count: engine.table.slotCount)
         estimates = UsageEstimates(facts.usage, engine.table)
         startUp = StartUpLoad(engine.table, facts, estimates)

@@ -43,10 +43,25 @@ final class Workload {
     }
 
     /// The workloads with several pods, by the number of each pod.
-    static func all(in engine: borrowing SchedulerEngine) -> [UInt64: [Workload]] {
+    ///
+    /// - Parameter earlier: Raises their limits.
+    static func all(in engine: borrowing SchedulerEngine, earlier: Crowding) -> [UInt64: [Workload]] {
+        let byKey: [PodCounter.Key: Workload] = Self.byKey(in: engine)
+        for (key, limits) in earlier.limits {
+            guard let workload = byKey[key] else { continue }
+            workload.nodeMax = max(workload.nodeMax, limits.nodeMax)
+            workload.zoneMax = max(workload.zoneMax, limits.zoneMax)
+        }
+        var byPod: [UInt64: [Workload]] = [:]
+        for pod in engine.pods.values where pod.replicaNode != nil {
+            byPod[pod.number] = engine.interPod.workloads(of: pod.podClass).compactMap { byKey[$0] }
+        }
+        return byPod
+    }
+
+    fileprivate static func byKey(in engine: borrowing SchedulerEngine) -> [PodCounter.Key: Workload] {
         var members: [PodCounter.Key: [PodEntry]] = [:]
-        let pods: [PodEntry] = engine.pods.values.filter { $0.replicaNode != nil }
-        for pod in pods {
+        for pod in engine.pods.values where pod.replicaNode != nil {
             for key in engine.interPod.workloads(of: pod.podClass) { members[key, default: []].append(pod) }
         }
         var needed: [PodCounter.Key: Int] = [:]
@@ -61,9 +76,24 @@ final class Workload {
                 count: pods.count, ownerKinds: pods.map(\.description.mobility.ownerKind), needed: needed[key] ?? 0)
             byKey[key] = Workload(nodes: pods.compactMap(\.replicaNode), hasQuorum: hasQuorum, engine.table)
         }
-        var byPod: [UInt64: [Workload]] = [:]
-        for pod in pods { byPod[pod.number] = engine.interPod.workloads(of: pod.podClass).compactMap { byKey[$0] } }
-        return byPod
+        return byKey
+    }
+}
+
+/// How many pods of each workload a plan that is made now may put on one node and in one zone. Its first moves can
+/// lower what a later plan would allow.
+public struct Crowding: Equatable, Sendable {
+    fileprivate struct Limits: Equatable {
+        let nodeMax: Int
+        let zoneMax: Int
+    }
+
+    fileprivate var limits: [PodCounter.Key: Limits] = [:]
+
+    public init() {}
+
+    public init(in engine: borrowing SchedulerEngine) {
+        limits = Workload.byKey(in: engine).mapValues { Limits(nodeMax: $0.nodeMax, zoneMax: $0.zoneMax) }
     }
 }
 
