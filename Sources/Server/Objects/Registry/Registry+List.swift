@@ -1,7 +1,9 @@
 import APIErrors
 import Encodings
 import PKI
+import Store
 import StoreCore
+import Synchronization
 import Wire
 
 extension Registry {
@@ -45,7 +47,7 @@ extension Registry {
                 ContinueToken(revision: revision, start: Array(lastKey.dropFirst(prefix.count)) + [0]).text
             }
             // An object that cannot be read is an error, which has to come before the response begins.
-            if hub.mayHaveUnreadable(below: prefix) {
+            if try hasRemovedVersions(operation) || hub.mayHaveUnreadable(below: prefix) {
                 var pages = list.candidates
                 while try pages.next({ _, _ in }) {}
             }
@@ -55,6 +57,27 @@ extension Registry {
             throw .expiredContinueToken(
                 goingOnWith: ContinueToken(revision: nil, start: token.start).text)
         }
+    }
+
+    /// - Complexity: Reads all objects of a custom kind, once for each generation of its definition.
+    private func hasRemovedVersions(_ operation: Operation) throws(APIError) -> Bool {
+        // Other lists are converted before their response begins.
+        guard let kind = operation.definition?.custom, kind.webhook == nil else { return false }
+        if let known = kind.hasRemovedVersions.withLock({ $0 }) { return known }
+        var isFound: Bool = false
+        var next: KeyRange? = hub.range(of: operation.type, namespace: nil)
+        while let range = next, !isFound {
+            var last: [UInt8] = []
+            do throws(StoreError) {
+                let page = try hub.store.withRange(range, limit: ListResult.pageObjects) { key, value, _ in
+                    last = key.array
+                    if kind.isOfRemovedVersion(value) { isFound = true }
+                }
+                next = page.hasMore ? KeyRange(from: last + [0], to: range.end) : nil
+            } catch { throw APIError(store: error) }
+        }
+        kind.hasRemovedVersions.withLock { [isFound] in $0 = isFound }
+        return isFound
     }
 
     /// Returns the revision of a list: the current one, unless the client requests an exact one.

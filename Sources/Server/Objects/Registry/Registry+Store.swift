@@ -89,13 +89,14 @@ extension Registry {
 
     /// - Throws: 409 if an object has the name.
     func checkIsFree(_ name: String, _ operation: Operation) throws(APIError) {
-        guard try find(operation, name: name) == nil else { throw try alreadyExists(operation, name) }
+        guard try findUnconverted(operation, name: name) == nil else { throw try alreadyExists(operation, name) }
     }
 
     /// 409 for a new object whose name is taken. Says so if the other object is being deleted, as a client may wait then.
     func alreadyExists(_ operation: Operation, _ name: String) throws(APIError) -> APIError {
         var error = APIError.alreadyExists(operation.qualified, name)
-        if let other = try find(operation, name: name), problem(of: other) == nil, try other.isBeingDeleted() {
+        if let other = try findUnconverted(operation, name: name), problem(of: other) == nil, try other.isBeingDeleted()
+        {
             error.message = "object is being deleted: \(error.message)"
         }
         return error

@@ -209,14 +209,17 @@ public final class Registry: Sendable {
 
     /// Returns the current object of an operation, or nil.
     package func find(_ operation: Operation, name: String) throws(APIError) -> EncodedObject? {
-        guard rehearsal == nil else { return nil }
-        let found = try find(
-            operation.type, operation.resource, namespace: operation.namespace, name: name)
+        let found: EncodedObject? = try findUnconverted(operation, name: name)
         guard let found, let kind = operation.definition?.custom, problem(of: found) == nil else { return found }
         // A write is about to replace the object, so it is not worth caching.
         guard operation.verb == .get, kind.webhook == nil else { return try kind.current(found) }
         let bytes = try kind.shown(found.bytes, as: found.type) ?? found.bytes
         return EncodedObject(type: found.type, bytes: bytes, revision: found.revision)
+    }
+
+    func findUnconverted(_ operation: Operation, name: String) throws(APIError) -> EncodedObject? {
+        guard rehearsal == nil else { return nil }
+        return try find(operation.type, operation.resource, namespace: operation.namespace, name: name)
     }
 
     func find(

@@ -109,7 +109,8 @@ public struct Selection: Sendable {
         if isEverything { return true }
         if let matches = matchesUndecoded(bytes) { return matches }
         guard !takesWebhook(bytes) else { return true }
-        guard let tree = self.tree(of: bytes, as: type) else { return false }
+        // The conversion of a selected custom object reports why it cannot be read.
+        guard let tree = self.tree(of: bytes, as: type) else { return kind != nil }
         return selectable.matches(fields, conversion?.served(tree) ?? tree)
     }
 

@@ -22,6 +22,8 @@ final class CustomKind: Sendable {
     let generation: Int = CustomKind.generations.add(1, ordering: .relaxed).newValue
     /// Shared by all kinds.
     let conversions: ConvertedObjects
+    /// Whether a stored object has a version that the definition lacks; nil until a list has looked. No write changes that.
+    let hasRemovedVersions: Mutex<Bool?> = Mutex(nil)
 
     private static let generations: Atomic<Int> = Atomic(0)
 
@@ -41,8 +43,13 @@ final class CustomKind: Sendable {
     func isStored(_ bytes: RawSpan, as type: MessageType) -> Bool {
         guard let form = try? StoredForm(of: bytes) else { return false }
         guard form.schema == type.schemaFingerprint else { return false }
-        return form.version == type.version
-            || webhook == nil && form.schema == (types[form.version] ?? storage).schemaFingerprint
+        return form.version == type.version || webhook == nil && form.schema == types[form.version]?.schemaFingerprint
+    }
+
+    /// Whether stored bytes name a version that the definition lacks.
+    func isOfRemovedVersion(_ bytes: RawSpan) -> Bool {
+        guard ReadProblem(markedIn: bytes) == nil, let form = try? StoredForm(of: bytes) else { return false }
+        return types[form.version] == nil
     }
 
     var hasDefaultStatus: Bool { storage.structure?.root.property("status")?.defaultValue != nil }
@@ -57,14 +64,21 @@ final class CustomKind: Sendable {
 
     /// Decodes a stored object in its own version. Removes fields that are no longer in the schema, and adds new
     /// defaults.
+    ///
+    /// - Throws: 500 if the definition lacks that version, since another version's schema would prune the object's fields.
     func read(_ bytes: [UInt8]) throws(APIError) -> Message {
+        let form: StoredForm
         do throws(ProtobufError) {
-            let form = try bytes.withRawSpan { (span) throws(ProtobufError) in try StoredForm(of: span) }
-            let type = types[form.version] ?? storage
-            var object = try ObjectCodec.message(bytes, as: type)
-            if form.schema != type.schemaFingerprint { fit(&object) }
-            return object
+            form = try bytes.withRawSpan { (span) throws(ProtobufError) in try StoredForm(of: span) }
+            if let type = types[form.version] {
+                var object = try ObjectCodec.message(bytes, as: type)
+                if form.schema != type.schemaFingerprint { fit(&object) }
+                return object
+            }
         } catch { throw .damaged(storage, error) }
+        throw .failure(
+            "request to convert CR from an invalid group/version: \(storage.group)/\(form.version): "
+                + "add that version to the CustomResourceDefinition \(name) again")
     }
 
     /// Converts an object to another version, without adding its defaults. For kinds without a conversion webhook.

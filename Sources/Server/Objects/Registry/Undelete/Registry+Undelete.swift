@@ -66,12 +66,8 @@ extension Registry {
     private func customObject(_ bytes: [UInt8], at key: SnapshotEntry.Key) async throws(APIError) -> Message {
         guard let custom = resources.current.entry(collection: key.collection), let first = custom.definitions.first
         else { throw .badRequest("the cluster does not serve \(key.resource): check its CustomResourceDefinition") }
-        let object = try custom.kind.read(bytes)
-        // `read` has checked the form.
-        let form = bytes.withRawSpan { try? StoredForm(of: $0) }
-        if let version = form?.version, custom.kind.webhook != nil, version != object.type.version {
-            throw .badRequest("it cannot be converted from \(version): add that version to \(key.resource) again")
-        }
+        let object: Message
+        do throws(APIError) { object = try custom.kind.read(bytes) } catch { throw .badRequest(error.message) }
         guard !custom.definitions.contains(where: { $0.type === object.type }) else { return object }
         return try await convert(object, to: first.type, of: custom.kind)
     }

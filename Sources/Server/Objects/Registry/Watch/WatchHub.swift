@@ -269,6 +269,7 @@ package final class WatchHub: Sendable {
             for case let version? in [object, change.previous] {
                 guard version.withValue({ known.problem(of: $0, as: subject.type, version.modRevision) }) == nil
                 else { return nil }
+                if case .custom(let kind) = subject, version.withValue({ kind.isOfRemovedVersion($0) }) { return nil }
             }
             guard object != nil || change.previous != nil else { continue }
             let value = object?.value

@@ -128,7 +128,11 @@ public final class WatchSession: Sendable {
             }
         } else {
             // What a webhook has to convert is converted, and selected, when it is read.
-            let pages = try list().candidates
+            let pages: ListResult.Pages
+            do throws(APIError) { pages = try list().candidates } catch {
+                hub.remove(self)
+                throw error
+            }
             let bookmarks = options.sendsInitialEvents == true && options.allowsBookmarks
             state.withLock { $0.phase = .initial(pages, endsWithBookmark: bookmarks) }
         }
