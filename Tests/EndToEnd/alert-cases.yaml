@@ -156,6 +156,12 @@ MartletWebhookFailing:
   - martlet_webhook_consecutive_failures: 3
   quiet:
   - martlet_webhook_consecutive_failures: 1
+MartletSkippedAfterCrashes:
+  fires:
+  - martlet_skipped_after_crashes{component="job-controller",scope="component"}: 1
+  - martlet_skipped_after_crashes{component="scheduler",scope="object"}: 2
+  quiet:
+  - martlet_skipped_after_crashes{component="scheduler",scope="object"}: 1x170 stale
 MartletControllerStuck:
   fires:
   - martlet_controller_stalled_seconds{cause="informer",name="job-controller",object="a/b"}: 200

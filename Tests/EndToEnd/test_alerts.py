@@ -67,6 +67,7 @@ def test_a_server_has_each_metric_and_label_that_alerts_and_doctor_read(tmp_path
     served["martlet_controller_stalled_objects"] = {"cause", "name"}
     served["martlet_controller_stalled_seconds"] = {"cause", "name", "object"}
     served["workqueue_longest_running_processor_seconds"] = {"name"}
+    served["martlet_skipped_after_crashes"] = {"component", "scope"}  # test_crashes.py has a server with this one.
     served["martlet_scheduler_strategy_unused"] = {"role"}  # test_strategy_retries.py has a scheduler.
     for alert, rule in RULES.items():
         names = set(re.findall(r"\b(up|[a-z]+_\w+)\b(?!\()", rule["expr"])) - {"group_left"}

@@ -2,12 +2,13 @@
 
 No object is known to crash Martlet, so these tests have a debug build trap, or write the history themselves."""
 
+import subprocess
 import time
 
 import pytest
 
 from api_requests import as_user
-from plane import ControlPlane
+from plane import BIN, ControlPlane
 from waiting import PATIENCE_SECONDS, eventually
 
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
@@ -111,6 +112,10 @@ def test_many_crashes_skip_a_namespace_and_then_a_component(server):
     eventually(lambda: len(reports(server)) == 2)
     assert reports(server)["Namespace", "default"].startswith("scheduler skips the namespace default")
     assert reports(server)["Namespace", "kube-system"].startswith("job-controller does not run")
+    words = [BIN / "martlet", "doctor", "--kubeconfig", server.kubeconfig]
+    doctor = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert doctor.returncode == 1
+    assert "job-controller does not run" in doctor.stdout and "scheduler skips 1 namespace" in doctor.stdout
     eventually(lambda: server.get(PODS)["items"])
     other = "/api/v1/namespaces/kube-public/pods"
     eventually(lambda: server.curl("/api/v1/namespaces/kube-public/serviceaccounts/default")[0] == 200)

@@ -169,6 +169,13 @@ groups:
     annotations:
       summary: "Calls of the {{ $labels.type }} webhook {{ $labels.name }} fail."
       description: Check its Service, pods and caBundle, or remove it.
+  - alert: MartletSkippedAfterCrashes
+    expr: martlet_skipped_after_crashes > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "After repeated crashes of {{ $labels.component }}, {{ $labels.instance }} skips the {{ $labels.scope }}."
+      description: The server's log and the event SkippedAfterCrashes name the cause and the remedy.
   - alert: MartletControllerStuck
     expr: |
       max by (instance, name) (max_over_time(martlet_controller_stalled_seconds{cause="informer"}[2m])) > 60

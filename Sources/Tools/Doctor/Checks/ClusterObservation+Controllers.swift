@@ -3,7 +3,7 @@ extension ClusterObservation {
     /// Deleting a large namespace can take some minutes.
     private static let workSecondsMax: Int64 = 1800
 
-    /// Empty unless a controller makes no progress. Only a defect of the control plane is a problem: a workload that a
+    /// Empty unless a controller is skipped or stuck. Only a defect of the control plane is a problem: a workload that a
     /// policy refuses is none of the cluster's health.
     var controllerFindings: [Finding] {
         measured.flatMap { member, metrics in
@@ -16,7 +16,8 @@ extension ClusterObservation {
             let hung = metrics.all("workqueue_longest_running_processor_seconds").filter {
                 $0.value > Self.workSecondsMax
             }
-            return stalls
+            let skips: [Finding] = metrics.all("martlet_skipped_after_crashes").map { Self.skip($0, at: member) }
+            return skips + stalls
                 + hung.map {
                     Finding(
                         .problem, at: member,
@@ -24,6 +25,14 @@ extension ClusterObservation {
                         remedy: "Look for its errors in the log, and restart this member.")
                 }
         }
+    }
+
+    private static func skip(_ sample: MetricsPage.Sample, at member: String) -> Finding {
+        let effect: String =
+            sample["scope"] == "component" ? "does not run" : "skips \(Phrase.count(sample.value, sample["scope"]))"
+        return Finding(
+            .problem, at: member, "\(sample["component"]) \(effect), because it has crashed repeatedly",
+            remedy: "Follow the log, or kubectl get events -A --field-selector reason=SkippedAfterCrashes.")
     }
 
     private static func stall(_ sample: MetricsPage.Sample, count: Int64, at member: String) -> Finding {
