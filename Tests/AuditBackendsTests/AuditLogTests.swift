@@ -22,13 +22,14 @@ struct AuditLogTests {
     }
 
     private func writer(
-        _ path: String, _ mode: AuditLogWriter.Mode = .blocking, waitMax: Duration = .seconds(60),
+        _ path: String, _ mode: AuditLogWriter.Mode = .blocking, eventsMax: Int = 10_000,
         report: @escaping @Sendable (String) -> Void = { _ in }
     ) throws -> AuditLogWriter {
         var settings = AuditSettings.Log()
         settings.mode = mode
+        settings.eventsMax = eventsMax
         let file = try AuditLogFile(path, AuditLogRotation()) { [time] in time }
-        return AuditLogWriter(file, settings, waitMax: waitMax, report: report)
+        return AuditLogWriter(file, settings, report: report)
     }
 
     @Test("has each event when its request goes on")
@@ -114,26 +115,71 @@ struct AuditLogTests {
         #expect(problems.withLock { $0 } == [problem, problem, problem])
     }
 
-    @Test("on a slow disk keeps nobody waiting for long")
-    func slowness() async throws {
-        let directory = TemporaryDirectory()
-        let path = directory.path + "/pipe"
-        try #require(unsafe mkfifo(path, 0o600) == 0)
-        // A reader that does not read: the pipe is full after 64 KiB.
-        let reader = unsafe open(path, O_RDWR)
-        try #require(reader >= 0)
-        let writer = try writer(path, waitMax: .milliseconds(20))
-        let id = String(repeating: "a", count: 50_000)
-        for _ in 1...3 { #expect(await writer.write(event(id))) }
-        // The writer ends only when all is written.
-        var bytes = [UInt8](repeating: 0, count: 65_536)
-        var lines = 0
-        while lines < 3 {
-            let count = unsafe read(reader, &bytes, bytes.count)
-            try #require(count > 0)
-            lines += bytes[..<count].count { $0 == UInt8(ascii: "\n") }
+    /// A log that is stalled in the first event until the test reads it.
+    private final class StalledPipe {
+        private let directory = TemporaryDirectory()
+        private let reader: Int32
+        /// More than a pipe holds, with pages of any size.
+        static let longID = String(repeating: "a", count: 2 << 20)
+
+        var path: String { directory.path + "/pipe" }
+
+        init() throws {
+            let path = directory.path + "/pipe"
+            try #require(unsafe mkfifo(path, 0o600) == 0)
+            reader = unsafe open(path, O_RDWR)
         }
-        close(reader)
+
+        deinit { close(reader) }
+
+        /// Returns when the writer has begun.
+        func readFirstByte() throws {
+            var byte: UInt8 = 0
+            try #require(unsafe read(reader, &byte, 1) == 1)
+        }
+
+        func readLines(_ count: Int) throws -> [String] {
+            var text: [UInt8] = []
+            var bytes = [UInt8](repeating: 0, count: 65_536)
+            var linesLeft = count
+            while linesLeft > 0 {
+                let size = unsafe read(reader, &bytes, bytes.count)
+                try #require(size > 0)
+                linesLeft -= bytes[..<size].count { $0 == UInt8(ascii: "\n") }
+                text += bytes[..<size]
+            }
+            return text.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+        }
+    }
+
+    @Test(
+        "that is stalled keeps requests waiting, fails those that are cancelled, and buffers only some of their events",
+        arguments: [AuditLogWriter.Mode.blocking, .strict])
+    func stall(mode: AuditLogWriter.Mode) async throws {
+        let pipe = try StalledPipe()
+        let problems = Mutex<[String]>([])
+        let writer = try writer(pipe.path, mode, eventsMax: 1) { problem in problems.withLock { $0.append(problem) } }
+        writer.enqueue(event(StalledPipe.longID))
+        try pipe.readFirstByte()
+        let patient = (1...3).map { _ in Task { await writer.write(event("patient")) } }
+        for id in ["kept", "dropped"] {
+            let request = Task { await writer.write(event(id)) }
+            request.cancel()
+            #expect(await !request.value)
+        }
+        #expect(writer.losses.map(\.events) == [1])
+        #expect(problems.withLock { $0.count { $0.hasPrefix("requests time out") } } == 1)
+        let lines = try pipe.readLines(5).dropFirst()
+        for request in patient { #expect(await request.value) }
+        #expect(lines.count { $0.contains("patient") } == 3 && lines.count { $0.contains("kept") } == 1)
+    }
+
+    @Test("that works lets a cancelled request go on")
+    func cancellation() async throws {
+        let writer = try writer("/dev/null")
+        let request = Task { await writer.write(event("a")) }
+        request.cancel()
+        #expect(await request.value)
     }
 
     @Test("goes on where it is, and after who moved it away")

@@ -1,6 +1,7 @@
 """The audit log, as who operates a cluster finds it after kubectl was used."""
 import http.server
 import json
+import os
 import ssl
 import threading
 
@@ -150,3 +151,22 @@ def test_events_are_sent_to_a_server(tmp_path, collector):
     create("last")
     assert plane.stop() == 0
     assert "last" in names()
+
+
+def test_a_stalled_log_keeps_requests_from_running_but_not_the_server_from_stopping(tmp_path):
+    rule = {"level": "Metadata", "verbs": ["create", "list"], "resources": [{"group": "", "resources": ["secrets"]}]}
+    policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [rule | {"namespaces": ["default"]}]}
+    (tmp_path / "policy.yaml").write_text(json.dumps(policy))
+    os.mkfifo(tmp_path / "pipe")
+    flags = ("--audit-policy-file", tmp_path / "policy.yaml", "--audit-log-path", tmp_path / "pipe")
+    plane = ControlPlane(tmp_path, "--disable=controllers,scheduler", *flags).start()
+    secrets = "/api/v1/namespaces/default/secrets"
+    # Nobody reads the pipe, so these events fill it.
+    eventually(lambda: plane.curl(f"{secrets}?timeout=1s&padding={'a' * 8000}")[0] == 504)
+    body = ("-H", "Content-Type: application/json", "-d", '{"metadata": {"name": "unlogged"}}')
+    assert plane.curl(f"{secrets}?timeout=100ms", *body)[0] == 504
+    eventually(lambda: "the audit log is stalled" in (tmp_path / "stderr.txt").read_text())
+    assert plane.curl(f"{secrets}?timeout=2s")[0] == 504
+    assert plane.curl(f"{secrets}/unlogged")[0] == 404
+    assert plane.stop() == 0
+    assert "its last events are lost" in (tmp_path / "stderr.txt").read_text()

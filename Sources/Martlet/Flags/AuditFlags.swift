@@ -31,7 +31,7 @@ struct AuditFlags: ParsableArguments {
             "blocking: requests wait until their events are written. blocking-strict: they also fail if that is not"
                 + " possible. batch: they do not wait."))
     var auditLogMode = "blocking"
-    @Option(help: "Maximum number of events waiting to be written. Further events are dropped.")
+    @Option(help: "Maximum number of unwritten events that no request waits for. Further events are dropped.")
     var auditLogBatchBufferSize = 10_000
     @Option(help: "Whether to remove the objects from events larger than --audit-log-truncate-max-event-size.")
     var auditLogTruncateEnabled = false

@@ -8,7 +8,7 @@ package struct AuditSettings: Sendable {
         package var rotation: AuditLogRotation
         var mode: AuditLogWriter.Mode
         package var encoding: AuditEncoding
-        /// Events that wait to be written. Further ones are lost.
+        /// Events that are not written yet, and that no request waits for. Further ones are lost.
         package var eventsMax: Int
 
         package init(
