@@ -112,6 +112,7 @@ struct MigrateCommand: ParsableCommand {
                         case .noEffect: ["no effect", ""]
                         case .only(let values): ["no effect", "only with the value \(values[0])"]
                         case .fixed(let value): ["no effect", "Martlet behaves as with \(value)"]
+                        case .checked(let note): ["no effect", note]
                         case .rejected(let reason): ["rejected", reason]
                         }
                     rows.append([component.name, "--\(name)"] + treatment)

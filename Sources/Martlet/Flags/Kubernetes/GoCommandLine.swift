@@ -36,7 +36,7 @@ struct GoCommandLine {
             }
             if let problem = flag.problem(with: value) {
                 problems.append(SettingError("--\(name)", problem))
-            } else if flag.treatment != .implemented {
+            } else if !flag.treatment.isPassedToServer {
                 if flag.ignores(value) { ignored.append(name) }
             } else if flag.isList, let position = listPositions[name] {
                 if !value.isEmpty { words[position] += ",\(value)" }

@@ -9,6 +9,7 @@ extension KubernetesFlag {
     /// - `no-effect`: the flag tunes a mechanism that Martlet does not have, or one that needs no tuning.
     /// - `only VALUES`: these values restate what Martlet does. Ignoring others would be unsafe, so they are rejected.
     /// - `as VALUE`: this value restates what Martlet does. Others have no effect.
+    /// - `checked NOTE`: the flag has no effect, and the server decides which values are safe to ignore.
     /// - `rejected REASON`: ignoring the flag would be unsafe.
     static let table: String = """
         ACS implemented:
@@ -52,7 +53,7 @@ extension KubernetesFlag {
             egress-selector-config-file enable-admission-plugins, enable-bootstrap-token-auth?
             enable-priority-and-fairness? encryption-provider-config encryption-provider-config-automatic-reload?
             endpoint-reconciler-type etcd-cafile etcd-certfile etcd-compaction-interval etcd-keyfile etcd-prefix
-            etcd-servers, etcd-servers-overrides, event-ttl kubelet-certificate-authority kubelet-client-certificate
+            etcd-servers, event-ttl kubelet-certificate-authority kubelet-client-certificate
             kubelet-client-key kubelet-preferred-address-types, kubernetes-service-node-port
             max-mutating-requests-inflight max-requests-inflight
             oidc-ca-file oidc-client-id oidc-groups-claim oidc-groups-prefix oidc-issuer-url oidc-required-claim
@@ -74,6 +75,7 @@ extension KubernetesFlag {
             kubelet-timeout lease-reuse-duration-seconds livez-grace-period max-connection-bytes-per-sec
             min-request-timeout peer-advertise-ip peer-advertise-port peer-ca-file shutdown-send-retry-after?
             shutdown-watch-termination-grace-period storage-initialization-timeout watch-cache-sizes watch-cache?
+        A checked only for Events, which stay in the main etcd, with a warning: etcd-servers-overrides,
         A as 10250: kubelet-port
         A as application/vnd.kubernetes.protobuf: storage-media-type
         A only etcd3: storage-backend

@@ -26,6 +26,10 @@ struct KubernetesFlag: Sendable {
         /// Martlet behaves as with this value, whichever is given.
         case fixed(String)
         case rejected(reason: String)
+        /// Has no effect, and the server rejects the values that the note excludes.
+        case checked(note: String)
+
+        var isPassedToServer: Bool { if case .checked = self { true } else { self == .implemented } }
     }
 
     /// Without dashes.
@@ -57,6 +61,7 @@ struct KubernetesFlag: Sendable {
                 case "no-effect": .noEffect
                 case "only": .only(head[2].split(separator: "|").map(String.init))
                 case "as": .fixed(String(head[2]))
+                case "checked": .checked(note: String(head[2]))
                 default: .rejected(reason: String(head[2]))
                 }
             for word in halves[1].split(separator: " ") {
@@ -74,7 +79,7 @@ struct KubernetesFlag: Sendable {
     /// Returns why the flag cannot have a value; nil if it can.
     func problem(with value: String) -> String? {
         switch treatment {
-        case .implemented, .noEffect, .fixed: nil
+        case .implemented, .noEffect, .fixed, .checked: nil
         case .rejected(let reason): "is not supported: \(reason)"
         case .only(let values) where values.contains(value): nil
         case .only(let values): "has one value here: write --\(name)=\(values[0]), or leave it out"
