@@ -139,6 +139,25 @@ def test_a_directory_is_created_on_its_node_and_deleted_with_its_claim(cluster):
     eventually(lambda: not cluster.items(VOLUMES) and not cluster.items(PODS))
 
 
+def test_a_claim_stays_pending_until_its_directory_exists(cluster):
+    def phase():
+        return cluster.plane.get(f"{CLAIMS}/data")["status"]["phase"]
+
+    quotas = "/api/v1/namespaces/kube-system/resourcequotas"
+    cluster.send("POST", NODES, {"metadata": {"name": "a"}})
+    cluster.send("POST", quotas, {"metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}})
+    eventually(lambda: cluster.plane.get(f"{quotas}/none")["status"]["used"])
+    volume = cluster.claim("data", "a")
+    eventually(lambda: cluster.has_event("exceeded quota"))
+    cluster.send("DELETE", f"{quotas}/none")
+    # A failed pod is replaced after 15 seconds, so the claim has waited at least that long.
+    cluster.end_pod(volume, "create", phase="Failed", message="the disk is read-only")
+    cluster.pod(volume, "create")
+    assert phase() == "Pending" and not cluster.has_event("Successfully provisioned")
+    cluster.end_pod(volume, "create")
+    eventually(lambda: phase() == "Bound" and cluster.has_event("Successfully provisioned"))
+
+
 def test_many_claims_take_few_places_on_a_node(cluster):
     cluster.add_node("a")
     volumes = {cluster.claim(f"c{number}", "a") for number in range(20)}

@@ -143,12 +143,10 @@ struct ObservedClaim: Sendable {
         }
         let volume = HostPathProvisioner.volume(for: claim, storageClass, place)
         let warning = HostPathProvisioner.warning(about: storageClass, place).map { warn("ParametersIgnored", $0) }
-        return (warning.map { [$0] } ?? []) + [
-            .create(volume.tree),
-            announce(
-                "ProvisioningSucceeded",
-                "Successfully provisioned volume \(volume.metadata.name) using \(provisioner)"),
-        ]
+        // ``ObservedDirectory`` announces a volume on a real node, once its directory exists.
+        let success: [Write] =
+            VolumeDirectory(volume) == nil ? [.announce(HostPathProvisioner.success(of: volume))] : []
+        return (warning.map { [$0] } ?? []) + [.create(volume.tree)] + success
     }
 
     private func waiting(for provisioner: String) -> EventNote {
@@ -163,12 +161,13 @@ struct ObservedClaim: Sendable {
 
     // MARK: Steps
 
-    /// Returns the next step of a binding: the volume refers to the claim, the claim refers to the volume, and the
-    /// claim's status is updated. ``ObservedVolume`` updates the volume's status.
+    /// Returns the next step of a binding: the volume refers to the claim, its directory exists, the claim refers to
+    /// the volume, and the claim's status is updated. ``ObservedVolume`` updates the volume's status.
     private func bind(to volume: CoreV1.PersistentVolume) -> [Write] {
         if volume.spec.claimRef?.uid != claim.metadata.uid {
             return [.update(volume.reserved(for: claim, CoreV1.ObjectReference(to: claim.tree)).tree)]
         }
+        guard VolumeDirectory(volume)?.isPending != true else { return [] }
         var changed = claim
         if claim.spec.volumeName != volume.metadata.name {
             changed.spec.volumeName = volume.metadata.name

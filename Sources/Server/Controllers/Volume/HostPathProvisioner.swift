@@ -78,6 +78,13 @@ public enum HostPathProvisioner {
         return "\(name) ignores parameters: create the StorageClass \"\(storageClass.metadata.name)\" without them"
     }
 
+    /// The event for the claim of a volume that can be mounted now.
+    static func success(of volume: CoreV1.PersistentVolume) -> EventNote {
+        EventNote(
+            .normal, about: volume.spec.claimRef ?? CoreV1.ObjectReference(to: volume.tree), "ProvisioningSucceeded",
+            "Successfully provisioned volume \(volume.metadata.name) using \(name)")
+    }
+
     /// Returns a volume of the requested size, bound to the claim.
     static func volume(
         for claim: CoreV1.PersistentVolumeClaim, _ storageClass: StorageV1.StorageClass, _ place: Place

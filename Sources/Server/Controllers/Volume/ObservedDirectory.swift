@@ -29,9 +29,10 @@ struct ObservedDirectory: Sendable {
         guard directory.isPending else { return Decision(writes: deletePod()) }
         var created = volume
         created.metadata.annotations[VolumeDirectory.pendingAnnotation] = nil
+        let end: [Write] = [.update(created.tree, [HostPathProvisioner.success(of: volume)])]
         switch node {
-        case .real: return run(.create, then: deletePod().after([.update(created.tree)]))
-        case .simulated: return Decision(writes: [.update(created.tree)])
+        case .real: return run(.create, then: deletePod().after(end))
+        case .simulated: return Decision(writes: end)
         case .missing: return Decision(writes: [warn(.create, "the node does not exist")])
         }
     }

@@ -19,7 +19,7 @@ public final class VolumeBinder: Controller {
     private let classes: Informer
     private let pods: Informer
     private let nodes: Informer
-    /// Since when a claim has waited for its directory, or a volume's pod has been failed.
+    /// Since when a volume's pod has been failed.
     private let waits: TimerTable
     private let offers: Mutex<VolumeOffers> = Mutex(VolumeOffers())
 
@@ -85,23 +85,13 @@ public final class VolumeBinder: Controller {
     }
 
     private func planClaim(_ key: ObjectKey, freeVolume: ObservedClaim.FreeVolume) throws(APIError) -> Decision {
-        guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else {
-            waits[key] = [:]
-            return Decision()
-        }
-        if !claim.spec.volumeName.isEmpty { waits[key] = [:] }
+        guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else { return Decision() }
         let className = claim.storageClass ?? ""
         var observed = ObservedClaim(claim: claim)
         observed.mayProvision = context.settings.provisionsVolumes
         if claim.spec.volumeName.isEmpty {
-            let reserved = volumes.views(CoreV1.PersistentVolume.self, Self.claimedVolume, key.description)
-            // Waiting for the directory spares the claim's pod a failed mount.
-            let pending: String? = reserved.first { VolumeDirectory($0)?.isPending == true }?.metadata.uid
-            if let waited = time(waitingFor: pending, key), waited < VolumeDirectory.bindingDelayMax {
-                return Decision(requeueAfter: VolumeDirectory.bindingDelayMax - waited)
-            }
             observed.storageClass = storageClass(className)
-            observed.volumes = reserved
+            observed.volumes = volumes.views(CoreV1.PersistentVolume.self, Self.claimedVolume, key.description)
             if let found = observed.storageClass, found.provisioner == HostPathProvisioner.name {
                 observed.place = place(of: claim, found)
             }

@@ -20,7 +20,6 @@ struct VolumeDirectory: Sendable {
     private static let nodeAnnotation: String = "martlet.dev/node"
     private static let taskLabel: String = "martlet.dev/directory-task"
     private static let hostLabel: String = "kubernetes.io/hostname"
-    static let bindingDelayMax: Duration = .seconds(15)
 
     let volume: CoreV1.PersistentVolume
     let node: String
