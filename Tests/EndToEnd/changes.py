@@ -5,9 +5,8 @@ import json
 import os
 import tarfile
 
-from repositories import RENDERERS, Repository, manifest, write
+from repositories import RENDERERS, Repository, manifest, own_source, write
 
-URL = "https://example.com/team/repo.git"
 OWN_SOURCE = {"kind": "GitRepository", "name": "own"}
 VERSIONS = {
     "Application": "argoproj.io/v1alpha1",
@@ -70,6 +69,7 @@ class Change(Repository):
     """A repository with its earlier version in ../old. A file with the text None is removed."""
 
     def __init__(self, home, old, edits):
+        old = own_source(old | edits) | old
         write(home / "old", old)
         super().__init__(home, {name: text for name, text in {**old, **edits}.items() if text is not None})
 

@@ -14,6 +14,8 @@ from plane import BIN, CLIENTS
 from skips import MACHINE
 
 RENDERERS = CLIENTS / "renderers/bin"
+URL = "https://example.com/team/repo.git"
+REMOTE = f'[remote "origin"]\n\turl = {URL}\n'
 needs_renderers = pytest.mark.clients("renderers")
 
 
@@ -80,14 +82,22 @@ def write(directory, files):
         (directory / name).write_bytes(text if isinstance(text, bytes) else text.encode())
 
 
+def own_source(files):
+    """Returns the GitRepository `own` for this repository, if the files refer to one and define none."""
+    text = str(files)
+    if '"kind": "GitRepository"' not in text or "kind: GitRepository" in text:
+        return {}
+    return {"own/own.yaml": manifest("GitRepository", "own", f"spec: {{url: '{URL}'}}", "source.toolkit.fluxcd.io/v1")}
+
+
 class Repository:
-    """Has no real git directory. Its commands accept what they cannot check, and print all values."""
+    """Has a remote, but no real git directory. Its commands accept what they cannot check, and print all values."""
 
     flags = {"validate": ["--no-fail-on-unchecked", "--show-values"], "diff": ["--show-values"]}
 
     def __init__(self, home, files):
         self.home, self.root = home, home / "repository"
-        write(self.root, {".git/HEAD": "", **files})
+        write(self.root, {".git/HEAD": "", ".git/config": REMOTE, **own_source(files), **files})
         (home / "temporary").mkdir()
 
     def content(self):

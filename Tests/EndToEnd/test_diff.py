@@ -467,8 +467,11 @@ def test_a_directory_that_gets_a_kustomization_keeps_its_objects(tmp_path):
 def test_only_helm_and_argo_cd_create_a_hook_again(tmp_path, place, other, is_hook):
     annotation = "  annotations: {helm.sh/hook: pre-upgrade}\nspec:"
     old, new = ({place: job(image, "a")["job.yaml"].replace("spec:", annotation, 1)} for image in "ab")
-    [line] = Change(tmp_path, old | other, new).objects()
+    change = Change(tmp_path, old | other, new)
+    [line] = change.objects()
     assert line.endswith("!rejected") != is_hook
+    for output in (str(change.report), change.run(".", "--previous", "../old").stdout):
+        assert ("unless Helm applies this hook" in output) != is_hook
 
 
 def test_the_update_of_each_copy_of_an_object_is_checked(tmp_path):

@@ -9,8 +9,8 @@ import shutil
 
 import pytest
 
-from changes import OWN_SOURCE, URL, custom, flux
-from repositories import Checkout, chart, git, manifest, needs_landlock, needs_renderers, write
+from changes import OWN_SOURCE, custom, flux
+from repositories import URL, Checkout, chart, git, manifest, needs_landlock, needs_renderers, write
 from seeds import seeds
 
 pytestmark = [needs_renderers, needs_landlock]

@@ -6,8 +6,9 @@ import os
 
 import pytest
 
-from changes import CLAIM, OWN_SOURCE, URL, Change, archive, custom, deployment, flux, publish
+from changes import CLAIM, OWN_SOURCE, Change, archive, custom, deployment, flux, publish
 from repositories import (
+    URL,
     RENDERERS,
     Repository,
     chart,
@@ -228,6 +229,64 @@ def test_a_deployment_of_another_cluster_or_parent_prunes(tmp_path, file, name, 
     assert done.returncode == 1 and ("destructive" in done.stderr) == prunes
 
 
+HANDOVERS = {
+    "subdirectory": (
+        {"cluster/root.yaml": flux("root", "cluster"), "cluster/db.yaml": flux("db", "db")},
+        {"cluster/db.yaml": None, "cluster/sub/db.yaml": flux("db", "db")},
+    ),
+    "new parent": (
+        {"cluster/root.yaml": flux("root", "apps"), "apps/db.yaml": flux("db", "db")},
+        {"apps/db.yaml": None, "apps/data.yaml": flux("data", "data"), "data/db.yaml": flux("db", "db")},
+    ),
+    "values file": (
+        {**chart("root", db=flux("db", "db")), "root/values-a.yaml": "a: 1"},
+        {"root/values-a.yaml": None, "root/values-b.yaml": "a: 1"},
+    ),
+}
+
+
+@pytest.mark.parametrize("what", HANDOVERS)
+def test_a_deployment_that_something_else_applies_is_not_compared(tmp_path, what):
+    old, edits = HANDOVERS[what]
+    change = Change(tmp_path, {**old, "db/a.yaml": CLAIM}, edits)
+    assert "PersistentVolumeClaim" not in str(change.objects())
+    doubts = [one["version"] for one in change.report["notCompared"] if "may be pruned" in one["reason"]]
+    assert sorted(doubts) == ["current", "previous"]
+
+
+@pytest.mark.parametrize(("before", "after"), [(False, False), (False, True), (True, False)])
+def test_a_claim_is_safe_only_if_neither_version_prunes(tmp_path, before, after):
+    old = {"cluster/db.yaml": flux("db", "db", prune=before), "db/a.yaml": CLAIM, "db/b.yaml": service()}
+    change = Change(tmp_path, old, {"cluster/db.yaml": flux("db", "db", prune=after), "db/a.yaml": None})
+    assert change.objects()[-1] == (REMOVED_CLAIM if before or after else "removed PersistentVolumeClaim data:")
+
+
+@pytest.mark.parametrize("lock", [None, "1.0.0", "1.2.0"])
+def test_a_sibling_does_not_replace_a_remote_dependency(tmp_path, lock):
+    dependency = "dependencies: [{name: lib, repository: 'https://example.invalid', version: %s}]"
+    old = {**chart("lib"), **chart("app", own=service("own"))}
+    old["app/Chart.yaml"] += dependency % "1.x"
+    if lock:
+        old["app/Chart.lock"] = dependency % lock
+    change = Change(tmp_path, old, {"lib/values.yaml": "port: 81"})
+    assert len(change.objects()) == 1 and change.report["units"][0]["unit"] == "./lib"
+    assert found(change) == ["app/Chart.yaml:1 not-rendered?"]
+
+
+@pytest.mark.parametrize("values", ["charts/web/live.yaml", "charts/web/env/live.yaml"])
+@pytest.mark.parametrize("is_link", [False, True])
+def test_a_kustomization_reads_values_inside_its_chart(tmp_path, values, is_link):
+    files = {**chart("charts/web"), values: "port: 80000"}
+    files = {name if is_link else f"a/{name}": text for name, text in files.items()}
+    files["a/kustomization.yaml"] = f"helmCharts: [{{name: web, releaseName: inside, valuesFile: {values}}}]"
+    repository = Repository(tmp_path, files)
+    if is_link:
+        (repository.root / "a/charts").mkdir()
+        (repository.root / "a/charts/web").symlink_to("../../charts/web")
+    assert "build-failed" not in str(found(repository))
+    assert ("inside", "invalid-value") in [(one.get("name"), one["rule"]) for one in repository.report["findings"]]
+
+
 def test_reordered_sources_prune_nothing(tmp_path):
     old, new = (
         {"a.yaml": custom("Application", "a", sources=[{"repoURL": URL, "path": path} for path in paths])}
@@ -305,8 +364,7 @@ def test_flux_gets_every_yaml_file_below_its_path(tmp_path, files, line):
 def test_the_missing_path_of_an_application_set_is_an_error(tmp_path, generator):
     template = {"metadata": {"name": "a"}, "spec": {"source": {"repoURL": URL, "path": "gone"}}}
     applications = custom("ApplicationSet", "a", generators=[generator], template=template)
-    files = {".git/config": f"url = {URL}", "a.yaml": applications}
-    assert "a.yaml:5 missing-path" in found(Repository(tmp_path, files))
+    assert "a.yaml:5 missing-path" in found(Repository(tmp_path, {"a.yaml": applications}))
 
 
 def test_what_cannot_have_changed_is_not_listed(tmp_path):

@@ -12,8 +12,8 @@ import subprocess
 import pytest
 import yaml
 
-from changes import OWN_SOURCE, URL, Change, custom, deployment, flux, publish
-from repositories import RENDERERS, chart, manifest, needs_landlock, needs_renderers, serving, write
+from changes import OWN_SOURCE, Change, custom, deployment, flux, publish
+from repositories import RENDERERS, URL, chart, manifest, needs_landlock, needs_renderers, serving, write
 from seeds import seeds
 
 pytestmark = [needs_renderers, needs_landlock]

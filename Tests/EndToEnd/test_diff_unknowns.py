@@ -2,8 +2,8 @@
 
 import pytest
 
-from changes import OWN_SOURCE, URL, Change, archive, custom, deployment, flux
-from repositories import Repository, chart, manifest, needs_renderers, service
+from changes import OWN_SOURCE, Change, archive, custom, deployment, flux
+from repositories import URL, Checkout, Repository, chart, git, manifest, needs_renderers, service
 
 pytestmark = needs_renderers
 
@@ -169,11 +169,40 @@ def test_a_variable_that_the_cluster_may_override_is_unknown(tmp_path, names, is
     assert found(tmp_path, files) == ([] if is_known else ["cluster/web.yaml:1 not-rendered?"])
 
 
-@pytest.mark.parametrize("path", ["gone", "."])
-def test_a_source_that_may_be_another_repository_is_not_compared(tmp_path, path):
-    old = {"cluster/a.yaml": flux("a", "web"), "cluster/b.yaml": flux("b", "web"), "web/a.yaml": service()}
-    change = Change(tmp_path, old, {"cluster/b.yaml": flux("b", path)})
-    assert change.objects() == ["changed Kustomization b: spec.path"] and "cluster/b.yaml" in change.uncompared()
+OTHER_URL = URL.replace("team", "others")
+#: The deployment, and a part of the remedy.
+OTHER_SOURCES = {
+    "unknown": (flux("web", "web", sourceRef={**OWN_SOURCE, "name": "unknown"}), "add its GitRepository"),
+    "other namespace": (flux("web", "web", sourceRef={**OWN_SOURCE, "namespace": "b"}), "add its GitRepository"),
+    "other owner": (application(repoURL=OTHER_URL), "git remote add"),
+    "variable": (application(repoURL="${URL}"), "git remote add"),
+}
+
+
+@pytest.mark.parametrize("what", OTHER_SOURCES)
+def test_a_source_that_may_be_another_repository_is_not_rendered(tmp_path, what):
+    deployer, remedy = OTHER_SOURCES[what]
+    source = custom("GitRepository", "own", url=URL).replace("name: own", "name: own\n  namespace: a")
+    old = {"cluster/a.yaml": deployer, "cluster/own.yaml": source, "web/a.yaml": service()}
+    change = Change(tmp_path, old, {"web/a.yaml": service(port=81)})
+    change.objects()
+    assert change.uncompared() == ["cluster/a.yaml"] and remedy in change.report["notCompared"][0]["reason"]
+    assert "cluster/a.yaml:5 not-rendered" in change.findings(".", "--fail-on-unchecked")
+    assert remedy in change.run(".").stderr
+
+
+def test_a_further_remote_gets_a_source_rendered(tmp_path):
+    checkout = Checkout(tmp_path, {"a.yaml": application(repoURL=OTHER_URL), "web/a.yaml": service()})
+    assert "a.yaml:5 not-rendered" in checkout.findings(".")
+    git(checkout.root, "remote", "add", "upstream", "git@example.com:others/repo")
+    assert "not-rendered" not in str(checkout.findings("."))
+
+
+def test_a_copy_without_git_has_the_remotes_of_the_checkout(tmp_path):
+    old = {"a.yaml": application(), "web/a.yaml": deployment()}
+    change = Change(tmp_path, old, {"web/a.yaml": deployment(app="b")})
+    assert change.objects()[0].endswith("!rejected") and change.uncompared() == []
+    assert "web/a.yaml:6 invalid-value" in change.findings(".", "--previous", "../old")
 
 
 def test_a_directory_that_flux_deploys_need_not_be_listed(tmp_path):

@@ -5,9 +5,11 @@ import os
 
 import pytest
 
-from changes import CLAIM, OWN_SOURCE, URL, archive, custom, deployment
+from changes import CLAIM, OWN_SOURCE, archive, custom, deployment
 from plane import BIN
 from repositories import (
+    REMOTE,
+    URL,
     Checkout,
     Repository,
     boat,
@@ -83,7 +85,7 @@ def test_values_are_printed_only_if_git_has_all_inputs(tmp_path, origin, state):
     [name] = private
     rule = {
         "tracked": {},
-        "encrypted": {".gitattributes": f"/{name} filter=crypt", ".git/config": FILTER},
+        "encrypted": {".gitattributes": f"/{name} filter=crypt", ".git/config": REMOTE + FILTER},
         "written by a script": {name: private[name].replace("PLANTED", "unset")},
     }
     checkout = Checkout(tmp_path, files | private | rule.get(state, {".gitignore": f"/{name}\nprivate/"}))

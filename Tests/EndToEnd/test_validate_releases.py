@@ -163,7 +163,6 @@ def test_the_values_of_a_second_source(tmp_path):
     repository = Repository(
         tmp_path,
         {
-            ".git/config": "url = https://example.com/team/repo.git",
             **chart("charts/web"),
             "argocd/web.yaml": sources("web", {"path": "charts/web"}),
             "live/web.yaml": "port: 80000",

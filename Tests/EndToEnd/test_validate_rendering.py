@@ -100,6 +100,37 @@ def test_local_dependencies_and_their_definitions_need_no_build(tmp_path):
     ]
 
 
+@pytest.mark.parametrize(
+    ("version", "wanted", "locked"),
+    [
+        ("1.5.0", "1.4.0", None),
+        ("1.5.0", ">=1.0.0 <2.0.0", None),
+        ("2.0.0", ">=1.0.0 <2.0.0", None),
+        ("1.5.0-dev", "1.x", None),
+        ("1.5.0", "latest", None),
+        ("1.5.0", "1.x", "1.5.0"),
+        ("1.5.0", "1.x", "1.4.0"),
+    ],
+)
+def test_a_local_dependency_needs_the_version_that_helm_needs(tmp_path, version, wanted, locked):
+    def build():
+        words = [RENDERERS / "helm", "dependency", "build", "--skip-refresh", repository.root / "shop"]
+        return subprocess.run(words, env={"HOME": tmp_path}).returncode
+
+    def set_version(text):
+        write(repository.root, {"chart/Chart.yaml": CHART["chart/Chart.yaml"].replace("1.0.0", text)})
+
+    dependency = f"dependencies: [{{name: web, version: '{wanted}', repository: 'file://../chart'}}]"
+    shop = {"shop/Chart.yaml": f"apiVersion: v2\nname: shop\nversion: 1.0.0\n{dependency}"}
+    repository = Repository(tmp_path, CHART | shop)
+    if locked:
+        set_version(locked)
+        assert build() == 0
+        (repository.root / f"shop/charts/web-{locked}.tgz").unlink()
+    set_version(version)
+    assert repository.findings(".") == ["shop/Chart.yaml:4 build-failed"] * build()
+
+
 def test_what_cannot_be_rendered_is_not_checked(tmp_path):
     repository = Repository(
         tmp_path,
@@ -175,7 +206,7 @@ def test_a_chart_is_checked_with_its_test_values_and_its_sibling(tmp_path):
             "common/Chart.yaml": "apiVersion: v2\nname: common\nversion: 1.2.0\ntype: library",
             "common/templates/_port.tpl": '{{ define "port" }}{{ required "set it" .Values.port }}{{ end }}',
             "web/Chart.yaml": CHART["chart/Chart.yaml"]
-            + "dependencies: [{name: common, version: 1.x.x, repository: 'oci://example.invalid/charts'}]",
+            + "dependencies: [{name: common, version: 1.x.x, repository: 'file://../common'}]",
             "web/templates/service.yaml": service(port='{{ include "port" . }}'),
             "web/templates/unused.yaml": "{{ if .Values.unused }}a: b{{ end }}",
             "web/ci/good-values.yaml": "port: 80",

@@ -121,6 +121,15 @@ private final class Example {
         }
     }
 
+    @Test(
+        arguments: [
+            ("2.3.4", true), ("2.x.x", true), ("2.3.*", true), ("^2.1.0", true), ("~2.3.1", true), (">= 1.0.0", true),
+            ("2.3.3", false), ("~2.2.0", false), ("^2.4.0", false), (">=1.0.0 <2.0.0", nil),
+        ] as [(String, Bool?)])
+    func versions(constraint: String, matches: Bool?) {
+        #expect(LocalCharts.version("2.3.4", matches: constraint) == matches)
+    }
+
     /// Each expected line has a dependency of the chart `app`, and the directory that supplies it.
     @Test(arguments: try Case.load("dependencies"))
     func dependencies(_ given: Case) throws {

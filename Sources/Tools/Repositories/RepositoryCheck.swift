@@ -2,6 +2,7 @@ import FoundationEssentials
 import Manifests
 import OfflineValidation
 import Posix
+import Wire
 
 /// Checks files and directories: finds their units, renders them, and checks each unit as its own cluster.
 package struct RepositoryCheck {
@@ -23,6 +24,8 @@ package struct RepositoryCheck {
         /// Whether the user has named the namespace of ``validation``.
         package var knowsNamespace = false
         var tracked = TrackedFiles()
+        /// Is set for an earlier version, which has the remotes and the branch of the current one.
+        var currentCheckout: Path?
         var allowsEmptyStreams = false
         /// Whether all units that can affect the checked ones are rendered.
         var confirmsFindings = false
@@ -139,6 +142,7 @@ package struct RepositoryCheck {
         options.settings =
             names.directories.isEmpty ? RepositorySettings() : options.settings.moved(toPreviousOf: trees)
         options.changed = nil
+        options.currentCheckout = trees.current.gitRoot
         options.allowsEmptyStreams = true
         let previous = try await Repository(options.previous, without: paths, options)
         // These messages can quote a value, and a run on that version shows them.
@@ -283,6 +287,7 @@ package struct RepositoryCheck {
                     return nil
                 }
                 explainSchema(&verdict, of: manifest)
+                Self.explainHook(&verdict, of: manifest)
                 Fragments.excuse(&verdict, of: manifest, in: unit, repository.graph)
                 MissingValues.excuse(&verdict, of: manifest, in: unit, repository)
                 verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }
@@ -309,6 +314,15 @@ package struct RepositoryCheck {
         // Argo CD prescribes the names of its finalizers.
         case .suspiciousValue: finding.value?.hasSuffix("finalizer.argocd.argoproj.io") == true
         default: false
+        }
+    }
+
+    /// A file does not tell whether Helm or kubectl applies it.
+    private static func explainHook(_ verdict: inout Verdict, of manifest: Manifest) {
+        for (index, finding) in verdict.findings.enumerated()
+        where finding.isAboutUpdate && manifest.outline?["metadata"]?["annotations"]?["helm.sh/hook"] != nil {
+            verdict.findings[index].suggestion =
+                "unless Helm applies this hook and creates it again: then check the chart itself, or exclude the hook"
         }
     }
 

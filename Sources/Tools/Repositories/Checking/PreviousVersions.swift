@@ -174,12 +174,15 @@ struct PreviousVersions {
 
     /// Whether two units that begin at one directory are the same: it has got or lost its kustomization, or the
     /// object that deploys them is in another of its files.
-    private static func isReplaced(_ old: Unit, by new: Unit) -> Bool {
+    static func isReplaced(_ old: Unit, by new: Unit) -> Bool {
         guard old.deployment != nil || old.release == nil && new.release == nil else { return false }
-        // An object without a namespace can be in any.
-        return old.owners.elementsEqual(new.owners) {
-            $0.kind == $1.kind && $0.name == $1.name && Set([$0.namespace, $1.namespace]).subtracting([""]).count <= 1
-        }
+        return old.owners.elementsEqual(new.owners, by: mayBeSame)
             && old.deployer?.values.map(\.name) == new.deployer?.values.map(\.name)
+    }
+
+    /// An object without a namespace can be in any.
+    static func mayBeSame(_ one: ObjectIdentity, _ other: ObjectIdentity) -> Bool {
+        one.kind == other.kind && one.name == other.name
+            && Set([one.namespace, other.namespace]).subtracting([""]).count <= 1
     }
 }

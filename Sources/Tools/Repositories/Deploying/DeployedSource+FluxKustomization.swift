@@ -11,10 +11,10 @@ extension DeployedSource {
     mutating func readFluxKustomization() {
         guard let reference = spec["sourceRef"]?.asMap else { return source = nil }
         let policy: String = spec["deletionPolicy"]?.asString ?? "MirrorPrune"
-        deployment.orphans = policy == "Orphan" || policy == "MirrorPrune" && spec["prune"] == .bool(false)
-        let origin: Deployments.Source? =
-            reference.text("kind") == "GitRepository" ? .flux(reference.text("name")) : nil
-        guard enter(spec.text("path"), of: origin, at: "spec.path") else { return }
+        deployment.mayPrune = spec["prune"] != .bool(false)
+        deployment.orphans = policy == "Orphan" || policy == "MirrorPrune" && !deployment.mayPrune
+        let origin: Deployments.Source? = gitSource(reference)
+        guard enter(spec.text("path"), of: origin, at: "spec.path"), let origin else { return }
         let copied = "namePrefix nameSuffix patches images components"
         leaveOutKeys(
             of: spec, at: "spec",
@@ -32,7 +32,7 @@ extension DeployedSource {
         } else {
             var ignored: [Exclusion] = directory.parent.lineage.compactMap(sourceIgnore)
             ignored.append(Exclusion(root: deployments.root, paths: Self.ignoredByDefault))
-            for repository in deployments.specs(ofRepository: reference.text("name")) {
+            for repository in deployments.specs(of: origin) {
                 let patterns: [IgnorePattern] = IgnorePattern.all(in: Array(repository.text("ignore").utf8))
                 if !patterns.isEmpty { ignored.append(Exclusion(root: deployments.root, paths: patterns)) }
                 let parts: [Path] = repository.texts("sparseCheckout").map { deployments.root.appending("./\($0)") }

@@ -8,11 +8,11 @@ extension DeployedSource {
         let template: ValueMap = spec.map("chart", "spec")
         guard let reference = (spec["chartRef"] ?? template["sourceRef"])?.asMap else { return source = nil }
         let known = "chart version sourceRef interval reconcileStrategy verify ignoreMissingValuesFiles"
-        if reference.text("kind") == "GitRepository" {
+        if let origin = gitSource(reference) {
             let field = "spec.chart.spec.chart"
-            guard enter(template.text("chart"), of: .flux(reference.text("name")), at: field),
-                let chart = localChart(at: field)
-            else { return }
+            guard enter(template.text("chart"), of: origin, at: field), let chart = localChart(at: field) else {
+                return
+            }
             addValuesFiles(of: template)
             leaveOutKeys(of: template, at: "spec.chart.spec", otherThan: known + " valuesFiles")
             readRelease()

@@ -53,7 +53,7 @@ struct DeployedSource {
             deployed.addInputs(namedIn: deployed.spec)
             for given in set.sources where !given.text("path").isEmpty && !Placeholder.isIn(given.text("path")) {
                 let path: Path = context.deployments.root.appending("./" + given.text("path"))
-                guard !path.exists, context.deployments.has(path, in: Deployments.source(given)),
+                guard !path.exists, context.deployments.isCheckout(Deployments.source(given)),
                     deployed.permissions.permitsReading(path), !path.isInEmptySubmodule
                 else { continue }
                 deployed.rejectMissing(path, at: "spec.template")
@@ -76,10 +76,10 @@ struct DeployedSource {
     }
 
     /// Records a difference between what is rendered and what is deployed.
-    mutating func leaveOut(_ reason: String, at field: String) {
+    mutating func leaveOut(_ reason: String, at field: String, remedy: String? = nil) {
         release.mayLackValues = true
         let message = "not checked: \(deployment.title) is not rendered as deployed, because \(reason)"
-        findings.append(declaring.finding(.notRendered, .warning, at: field, message))
+        findings.append(declaring.finding(.notRendered, .warning, at: field, message, suggestion: remedy))
     }
 
     /// - Parameter known: The keys that are applied, or that have no effect on the objects, separated by spaces.
@@ -91,12 +91,20 @@ struct DeployedSource {
         findings.append(declaring.finding(rule, .error, at: field, "\(field): \(problem)"))
     }
 
+    /// Returns the GitRepository that a reference of Flux names, or nil if it names another kind.
+    func gitSource(_ reference: ValueMap) -> Deployments.Source? {
+        let namespace: String = Self.known(reference.text("namespace"), manifest.identity.namespace) ?? ""
+        return reference.text("kind") == "GitRepository" ? .flux(reference.text("name"), namespace: namespace) : nil
+    }
+
     /// Sets ``directory`` to a path of this repository. Returns whether that can be rendered.
     mutating func enter(_ text: String, of origin: Deployments.Source?, at field: String) -> Bool {
         let path: Path = deployments.root.appending("./\(Placeholder.fixedPart(of: text))")
-        if origin.map({ deployments.has(path, in: $0) }) != true {
+        if origin.map(deployments.isCheckout) != true {
             let other = "may be another revision or repository"
-            leaveOut("its source " + (origin == nil ? "is an artifact" : other), at: field)
+            leaveOut(
+                "its source " + (origin == nil ? "is an artifact" : other), at: field,
+                remedy: origin.flatMap(deployments.remedy))
             // An artifact can be built from this checkout, and another revision gets its changes later.
             if origin.map(deployments.isForeign) != true, permissions.permitsReading(path), path.isDirectory {
                 deployment.inputs.append(path.resolved)
@@ -179,7 +187,8 @@ struct DeployedSource {
     /// - Parameter path: Nil if it is not known, or not in this repository.
     mutating func file(_ path: Path?, at field: String, isOptional: Bool) -> Path? {
         guard let path, deployments.root.contains(path.nearestExisting.resolved), !path.isInEmptySubmodule else {
-            leaveOut("\(field) is not a file of this checkout", at: field)
+            let remedy: String? = path == nil && spec["sources"] != nil ? Deployments.remoteRemedy : nil
+            leaveOut("\(field) is not a file of this checkout", at: field, remedy: remedy)
             return nil
         }
         if path.isFile { return path.resolved }

@@ -29,6 +29,8 @@ struct Deployment: Sendable {
     var postRenderers: [ValueMap] = []
     /// Whether an object is created again if it cannot be updated.
     var recreates = false
+    /// False if an object stays in the cluster when it leaves the source.
+    var mayPrune = true
     /// Whether the objects stay when the deployment is deleted.
     var orphans = false
 

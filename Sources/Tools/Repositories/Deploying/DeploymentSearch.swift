@@ -144,7 +144,10 @@ struct DeploymentSearch {
             let isWhole: Bool = options.permissions.repositories.contains(limit) || !limit.contains(renderer.names.base)
             let root: Path = isWhole ? limit : renderer.names.base
             let deployments: Deployments =
-                byRoot[root] ?? Deployments(root: root, all.filter { root.contains($0.directory) }, written)
+                byRoot[root]
+                ?? Deployments(
+                    root: root, GitRemotes(root: options.currentCheckout ?? root),
+                    all.filter { root.contains($0.directory) }, written)
             byRoot[root] = deployments
             let above: [Manifest] = all.filter { parent.ancestors.contains($0.id) }.reversed().flatMap(\.manifests)
             let context = DeployedSource.Context(

@@ -44,7 +44,8 @@ struct ObjectChange: Hashable {
         let subject: String = kind == .added ? "the object" : "the update"
         marks += errors.map { error in
             let reason: String = (fields.contains(where: \.isHidden) ? error.withoutValues : error).message
-            return Mark(kind: .rejected, message: "the server would reject \(subject): \(reason)")
+            let note: String = error.isAboutUpdate ? error.suggestion.map { " (\($0))" } ?? "" : ""
+            return Mark(kind: .rejected, message: "the server would reject \(subject): \(reason)\(note)")
         }
         guard kind == .changed, errors.isEmpty, Self.workloads.contains(identity.qualifiedKind),
             fields.contains(where: { $0.isWithin("spec.template") }), let spec = manifest.content?.map("spec"),

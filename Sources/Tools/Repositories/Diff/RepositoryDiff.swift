@@ -76,6 +76,7 @@ package struct RepositoryDiff {
         new.changed = changed?.map(\.description)
         var old: RepositoryCheck.Options = options
         old.changed = changed?.map { trees.previous($0).description }
+        old.currentCheckout = trees.current.gitRoot
         old.settings = options.settings.moved(toPreviousOf: trees)
         old.permissions.permitReading(around: [trees.previous])
         if options.permissions.roots.contains(trees.current) { old.permissions.permitCopy(trees) }

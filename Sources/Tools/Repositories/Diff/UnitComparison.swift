@@ -91,6 +91,8 @@ struct UnitComparison {
     /// The earlier objects that still exist.
     private var kept: Set<PreviousVersions.Position> = []
     private var omissions: [Omission] = []
+    /// The units of both versions whose deploying object stays, but is applied by something else.
+    private var handedOver: Set<Unit.ID> = []
     /// The earlier units that were rendered once more, by their indices.
     private var earlierRepetitions: [Int: Unit] = [:]
     /// The units that the report covers, without the objects that it leaves to other units.
@@ -108,6 +110,7 @@ struct UnitComparison {
     }
 
     mutating func report(_ check: inout RepositoryCheck) async throws -> DiffReport {
+        handedOver = Set(old.units.flatMap(handover))
         let earlier: [Int] = old.units.indices.filter {
             isCompared(old.units[$0], of: old, with: new) && !isOrphaned(old.units[$0])
         }
@@ -164,7 +167,15 @@ struct UnitComparison {
                     || side.byID[other.id($0.id)] == nil
                         && other.names[$0.file] == unit.deployment.map { side.names[$0.file] })
         }
-        guard let cause = failed ?? unexpanded else { return true }
+        guard let cause = failed ?? unexpanded else {
+            guard handedOver.contains(id), let file = unit.deployment?.file else { return true }
+            omissions.append(
+                Omission(
+                    version: side.version, unit: unit.title(side.names), file: side.names[file], line: 1,
+                    reason: "something else now applies the deployment, so its objects may be pruned", isWhole: true,
+                    isExpected: true))
+            return false
+        }
         omissions.append(
             Omission(
                 version: other.version, unit: unit.title(side.names), file: side.names[unit.file], line: 1,
@@ -185,6 +196,32 @@ struct UnitComparison {
             return side.isDeployed(manifest, of: unit, in: other) || side.isIncluded(manifest, of: unit, onlyIn: other)
         }
         return result
+    }
+
+    /// Returns an earlier unit and its successors, if only the cluster knows whether its objects are pruned: all
+    /// objects that lead to it still begin at the same directory, but with other parents or values files.
+    private func handover(of unit: Unit) -> [Unit.ID] {
+        let id: Unit.ID = old.id(unit.id)
+        guard let own = unit.owners.last, new.byID[id] == nil else { return [] }
+        let start: Path = previous.trees.current(unit.start)
+        func units(of owner: ObjectIdentity) -> [Unit] {
+            new.byID.values.filter { other in
+                other.start == start && other.owners.suffix(1).contains { PreviousVersions.mayBeSame($0, owner) }
+            }
+        }
+        let successors: [Unit] = units(of: own).filter { old.byID[$0.id] == nil }
+        guard !successors.isEmpty, !successors.contains(where: { PreviousVersions.isReplaced(unit, by: $0) }),
+            unit.owners.allSatisfy({ !units(of: $0).isEmpty })
+        else { return [] }
+        return [id] + successors.map(\.id)
+    }
+
+    /// Whether the objects that leave an earlier unit stay in the cluster, whichever version Flux applies first.
+    private func keepsObjects(_ unit: Unit) -> Bool {
+        guard let deployment = unit.deployment, !deployment.mayPrune else { return false }
+        if let current = new.byID[old.id(unit.id)]?.deployment { return !current.mayPrune }
+        return deployment.orphans
+            && !new.units.contains { $0.deployment?.title == deployment.title && $0.deployment?.mayPrune == true }
     }
 
     /// Whether an earlier unit belongs to a deployment that is deleted without its objects.
@@ -363,7 +400,7 @@ struct UnitComparison {
                 !settings.excludes(Path(resolving: file), object: manifest.identity)
             else { return nil }
             var object = ObjectChange(kind: .removed, identity: identity(of: manifest, in: unit), file: file)
-            object.markLoss()
+            if !keepsObjects(unit) { object.markLoss() }
             return object
         }
     }

@@ -48,7 +48,7 @@ struct Git {
         try Self.link(copy, to: Path(resolving: directory))
     }
 
-    /// Gives a copy of a work tree the remotes and the branch of a git directory.
+    /// Makes a copy a work tree of a git directory.
     static func link(_ copy: Path, to directory: Path) throws(FileError) {
         try Files.write(Array("gitdir: \(directory)\n".utf8), to: copy.appending(".git").description, sync: .skipped)
     }

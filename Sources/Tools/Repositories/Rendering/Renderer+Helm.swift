@@ -184,6 +184,7 @@ extension Renderer {
                 }
                 let isVendored: Bool = charts.isVendored(dependency, in: chart)
                 if let source = charts.source(of: dependency, in: chart) {
+                    if !isVendored { try await checkVersion(of: source, as: dependency, in: chart, on: stage) }
                     dependency["repository"] = isVendored ? .string("file://\(source.directory)") : nil
                     if !isVendored { pending.append((source, place.appending("charts/\(name)"))) }
                 } else if !isVendored, try await !addArchive(of: dependency, in: chart, at: place, to: &stage) {
@@ -212,6 +213,31 @@ extension Renderer {
         }
         let message = "the chart depends on itself, or on more than \(Self.chartsMax) local charts"
         throw Broken(findings: [.error(.buildFailed, file: names[top.file], line: 1, message)])
+    }
+
+    /// Rejects a `file://` dependency as `helm dependency build` does. Helm itself compares the versions.
+    private func checkVersion(of source: Chart, as dependency: ValueMap, in chart: Chart, on stage: Stage) async throws
+    {
+        let version: String = source.content["version"]?.scalarText ?? ""
+        let entries: [ValueMap] = [dependency] + (chart.locked ?? []).filter { chart.path(of: $0) == source.directory }
+        let ranges: [String] = entries.compactMap { $0["version"]?.scalarText }.filter { $0 != version }
+        guard !ranges.isEmpty else { return }
+        let place: Path = stage.root.appending("version-check")
+        let values: Value = .object(["version": .string(version), "ranges": .list(ranges.map(Value.string))])
+        let check =
+            #"{{ range .Values.ranges }}{{ if not (semverCompare . $.Values.version) }}{{ fail "" }}{{ end }}{{ end }}"#
+        var probe = Stage(root: stage.root)
+        probe.add(Array("{apiVersion: v2, name: check, version: 1.0.0}".utf8), at: place.appending(Chart.fileName))
+        probe.add(values.json, at: place.appending("values.yaml"))
+        probe.add(Array(check.utf8), at: place.appending("templates/check.yaml"))
+        try probe.write()
+        do { _ = try await run([try helm(), "template", place.description], on: probe) } catch is ToolMessage {
+            let line: Int = chart.line(of: dependency.text("name"))
+            let message =
+                "\(names[source.file]) has the version \(version), and not \(ranges.joined(separator: " and "))"
+            let remedy = "correct the dependency's version, and run `helm dependency update`"
+            throw Broken(findings: [.error(.buildFailed, file: names[chart.file], line: line, message, remedy)])
+        }
     }
 
     /// Adds a dependency that is not in the repository. Returns false if it is not downloaded.

@@ -138,6 +138,13 @@ extension Renderer {
             // Plugins may read any file. kustomize downloads into `charts`.
             try stage.linkEntries(of: directory, into: stage.mirror(of: directory), except: ["charts"])
         }
+        // A link cannot stand for a chart if the stage has another file inside of that chart.
+        let inputs: [Path] = all.flatMap { $0.inputs + [$0.file] }
+        let directories: [Path] = inputs.filter { $0.isDirectory && permissions.permitsReading($0) }
+        for parent in Set(inputs.flatMap { Array($0.parent.lineage) })
+        where directories.contains(where: { $0.contains(parent) }) {
+            try stage.linkEntries(of: parent, into: stage.mirror(of: parent))
+        }
         try stage.write()
         // The links lead out of the stage. The sandbox limits what is read.
         words += [stage.mirror(of: all[0].directory).description, "--load-restrictor=LoadRestrictionsNone"]

@@ -8,20 +8,9 @@ struct LocalCharts: Sendable {
     /// What git ignores.
     let ignored: Set<Path>
 
-    /// Returns the chart of a `file://` dependency, or a chart of the repository that replaces a download.
+    /// Returns the chart of a `file://` dependency.
     func source(of dependency: ValueMap, in chart: Chart) -> Chart? {
-        if let path = chart.path(of: dependency) { return Chart(in: path, permissions) }
-        let name: String = dependency.text("name")
-        guard !isVendored(dependency, in: chart) else { return nil }
-        // A sibling is found also if the command line names only one chart.
-        let sibling: Chart? = Chart(in: chart.directory.parent.appending(name).resolved, permissions)
-        return ((sibling.map { [$0] } ?? []) + all).first { other in
-            // A chart that wraps a remote one often has its name and version.
-            other.name == name && !other.dependencies.contains { $0.text("name") == name }
-                && Self.version(
-                    other.content["version"]?.scalarText ?? "", matches: dependency["version"]?.scalarText ?? "")
-                    == true
-        }
+        chart.path(of: dependency).flatMap { Chart(in: $0, permissions) }
     }
 
     /// Returns a chart, followed by the charts of the repository that it depends on, directly or not.
@@ -49,7 +38,7 @@ struct LocalCharts: Sendable {
         let name: String = dependency.text("name")
         let constraint: String = dependency["version"]?.scalarText ?? ""
         // The archive of a local chart lacks its later changes.
-        let isLocal: Bool = chart.path(of: dependency).flatMap { Chart(in: $0, permissions) } != nil
+        let isLocal: Bool = source(of: dependency, in: chart) != nil
         return chart.directory.appending("charts").entries.map(\.name).filter { $0.hasSuffix(".tgz") }.compactMap {
             file in
             if file == "\(name).tgz" { return (file, !isLocal) }
