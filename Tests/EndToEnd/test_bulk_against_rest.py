@@ -431,11 +431,9 @@ def programs(tmp_path_factory):
             "go": ([folder / "write_list"], None)}
 
 
-def possible_codes(operation, code):
+def possible_codes(code):
     """The codes that the guide allows after an interruption, in place of the code of the REST request."""
-    if code < 300:
-        return {code, 200}
-    return {code, 504, 200} if operation["action"] == "delete" else {code, 504}
+    return {code, 200 if code < 300 else 504}
 
 
 @pytest.mark.parametrize("seed", seeds([1]))
@@ -444,7 +442,8 @@ def possible_codes(operation, code):
 def test_a_list_equals_its_requests_sent_one_by_one(cluster, programs, tmp_path, client, disturbance, seed):
     name = f"{client}-{disturbance}-{seed}"
     chance = random.Random(name)
-    operations = bulk_lists.generate(chance, 150)
+    # An interrupted delete without a UID is not repeated, so its effect is unknown.
+    operations = [one for one in bulk_lists.generate(chance, 150) if disturbance == "none" or one["action"] != "delete"]
     (tmp_path / "list.json").write_text(json.dumps(operations))
     judge, judged = (cluster.add("/api/v1/namespaces", {"metadata": {"name": one}}) for one in [f"rest-{name}", name])
     expected = cluster.one_by_one(f"rest-{name}", operations)
@@ -467,5 +466,5 @@ def test_a_list_equals_its_requests_sent_one_by_one(cluster, programs, tmp_path,
     if disturbance == "none":
         assert codes == expected
     results = zip(operations, expected, codes, strict=True)
-    assert [(one, wanted, code) for one, wanted, code in results if code not in possible_codes(one, wanted)] == []
+    assert [(one, wanted, code) for one, wanted, code in results if code not in possible_codes(wanted)] == []
     assert cluster.history(judged) == expected_history

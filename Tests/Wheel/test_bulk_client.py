@@ -348,6 +348,47 @@ def test_a_repeated_apply_does_not_create_a_deleted_object_again(client, monkeyp
     assert (outcome.code, outcome.uid) == (200, results[0].outcomes[0].uid) and not client.read(maps(client)).objects
 
 
+@pytest.mark.parametrize("is_lost", [True, False], ids=["lost", "unknown"])
+@pytest.mark.parametrize("action", ["patch", "update", "delete"])
+def test_spares(client, monkeypatch, action, is_lost):
+    """An interrupted write spares what another client writes meanwhile."""
+    named = Target("v1", "configmaps", "a")
+    operations = {"patch": Patch(named, {"data": {"key": "own"}}), "update": Update(config_map("a", key="own")),
+                  "delete": Delete(named)}
+    client.create([config_map("a")])
+    calls = itertools.count()
+
+    def handle(batch, send):
+        result = send()
+        if next(calls) > 0:
+            return result
+        client.write([(Create if action == "delete" else Update)(config_map("a", key="other"))])
+        if is_lost:
+            raise LostConnection
+        return bulk_pb2.BatchResult(outcomes=[{"code": 504, "effect": "EFFECT_UNKNOWN", "retry_after_seconds": 1}])
+
+    intercept(monkeypatch, handle)
+    outcome, = client.submit([operations[action]])
+    assert outcome.unknown if action == "delete" else outcome.ok
+    assert [one["data"] for one in client.read(maps(client)).objects] == [{"key": "other"}]
+
+
+def test_a_change_that_an_old_member_may_have_executed_is_not_repeated(client, monkeypatch):
+    sent = []
+
+    def as_old_member(self, method, request):
+        if not request.operations:
+            return bulk_pb2.BatchResult()
+        if method is self._connection.stub.WriteOnce:
+            raise UnknownMethod
+        sent.append(request)
+        raise LostConnection
+
+    monkeypatch.setattr(Sender, "_invoke", as_old_member)
+    outcome, = client.submit([Apply(config_map("a"))])
+    assert outcome.unknown and len(sent) == 1
+
+
 @pytest.mark.parametrize("run_id", [None, "run"])
 def test_a_missing_service_is_one_sentence(client, monkeypatch, run_id):
     def refuse(*_):
@@ -360,7 +401,8 @@ def test_a_missing_service_is_one_sentence(client, monkeypatch, run_id):
 
 def test_outcomes_are_true_after_a_lost_result(client, monkeypatch):
     versioned = config_map("c", key="new")
-    versioned["metadata"]["resourceVersion"] = client.create(map(config_map, "abcd"))[2].resource_version
+    created = client.create(map(config_map, "abcde"))
+    versioned["metadata"]["resourceVersion"] = created[2].resource_version
     calls = []
 
     def handle(batch, send):
@@ -380,19 +422,21 @@ def test_outcomes_are_true_after_a_lost_result(client, monkeypatch):
         return "ok"
 
     intercept(monkeypatch, handle)
-    a, b, d = (Target("v1", "configmaps", name) for name in "abd")
+    a, b, d, e = (Target("v1", "configmaps", name) for name in "abde")
     assert effect(Create(config_map())) == "ok"
     assert effect(Create(config_map("a"))) == effect(Create(config_map("Invalid"))) == "unknown"
-    assert effect(Delete(a)) == effect(Patch(b, {"metadata": {"finalizers": ["example.com/a"]}}), atomic=True) == "ok"
+    assert effect(Delete(a, uid=created[0].uid)) == effect(Update(versioned)) == "ok"
+    assert effect(Patch(b, {"metadata": {"finalizers": ["example.com/a"]}}), atomic=True) == "ok"
     append = [{"op": "add", "path": "/metadata/finalizers/-", "value": "example.com/b"}]
     assert effect(Patch(b, append, "json")) == "unknown"
-    assert effect(Update(versioned)) == effect(Delete(d), atomic=True) == "unknown"
+    assert effect(Delete(e)) == effect(Delete(d), atomic=True) == "unknown"
     stored = client.read(maps(client)).objects
     assert len(stored) == 3 and stored[0]["metadata"]["finalizers"] == ["example.com/a", "example.com/b"]
 
 
 @pytest.mark.parametrize("operation, code", [
-    (Create(config_map("a")), 400), (Create(config_map("a")), 422), (Delete(Target("v1", "configmaps", "a")), 404)])
+    (Create(config_map("a")), 400), (Create(config_map("a")), 422),
+    (Delete(Target("v1", "configmaps", "a"), uid="given"), 404)])
 def test_a_denial_after_a_loss_is_unknown(client, monkeypatch, operation, code):
     losses = [LostConnection()]
 
@@ -419,7 +463,8 @@ def retry_cases():
 def test_the_shared_retry_cases(client, monkeypatch, words, attempts, expected):
     named = Target("v1", "configmaps", "a")
     operations = {"create": Create(config_map("a")), "apply": Apply(config_map("a")), "update": Update(config_map("a")),
-                  "merge-patch": Patch(named, {}), "json-patch": Patch(named, [], "json"), "delete": Delete(named)}
+                  "merge-patch": Patch(named, {}), "json-patch": Patch(named, [], "json"), "delete": Delete(named),
+                  "delete-unseen": Delete(named), "delete-by-uid": Delete(named, uid="given")}
     codes = {"ok": 200, "denied": 403, "missing": 404, "webhook-404": 404, "exists": 409, "conflict": 409}
     causes = {"ok": "UNSPECIFIED", "busy": "STORE_INTERRUPTED", "webhook-404": "WEBHOOK"}
     left = attempts.split()

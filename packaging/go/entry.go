@@ -45,6 +45,9 @@ type entry struct {
 func (e *entry) isCreate() bool  { return e.message.GetCreate() != nil }
 func (e *entry) hasTarget() bool { return e.message.GetPatch() != nil || e.message.GetDelete() != nil }
 
+// isChange reports whether only the mark of its delivery keeps the operation from taking effect twice.
+func (e *entry) isChange() bool { return !e.isCreate() && e.message.GetDelete() == nil }
+
 // mayHaveObjectOf is cautious, because only the server knows the resource of a kind, and whether it has namespaces.
 func (e *entry) mayHaveObjectOf(namesake *entry) bool {
 	return (e.Kind == namesake.Kind || e.hasTarget() != namesake.hasTarget()) &&

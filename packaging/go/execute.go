@@ -43,7 +43,8 @@ type attempted struct {
 }
 
 func (a *attempted) mayBeSent() bool        { return a.isRepeatable || !a.mayHaveTakenEffect }
-func (a *attempted) isDoubtfulCreate() bool { return a.mayHaveTakenEffect && a.isCreate() }
+func (a *attempted) isDoubtful() bool       { return a.mayHaveTakenEffect }
+func (a *attempted) isDoubtfulChange() bool { return a.mayHaveTakenEffect && a.isChange() }
 
 // execute returns the outcomes of a batch, including those of the operations that cannot be sent.
 func (c *Client) execute(ctx context.Context, batch []*entry, options WriteOptions) (outcomes []Outcome, err error) {
@@ -75,9 +76,9 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 	all := attemptsOf(batch, options)
 	pending := slices.Clone(all)
 	attempts := retries{client: c}
-	// A repeated operation must not see later ones, and a repeated apply must not create a deleted object again.
+	// A repeated operation must not see later ones either.
 	needsDelivery := options.Atomic || slices.ContainsFunc(batch, func(e *entry) bool {
-		return e.message.GetApply() != nil || e.GroupKind != batch[0].GroupKind
+		return e.isChange() || e.GroupKind != batch[0].GroupKind
 	})
 	hasDefinition := !options.DryRun && slices.ContainsFunc(batch, func(e *entry) bool { return e.Kind == definitionKind })
 	if hasDefinition && !options.Atomic {
@@ -90,7 +91,7 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 			deliveryID = string(uuid.NewUUID())
 		}
 		result, err := c.send(ctx, pending, deliveryID, options)
-		if CodeOf(err) == Unimplemented && slices.ContainsFunc(pending, (*attempted).isDoubtfulCreate) {
+		if CodeOf(err) == Unimplemented && slices.ContainsFunc(pending, (*attempted).isDoubtful) {
 			// Another connection may reach a member that is upgraded.
 			utilnet.CloseIdleConnectionsFor(c.connection.client.Transport)
 			if attempts.wait(ctx, 0) {
@@ -110,13 +111,13 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 			}
 			continue
 		}
-		// The server does not record the rejection of an atomic batch.
-		if !options.Atomic {
-			deliveryID = ""
-		}
 		var delay time.Duration
 		if pending, delay, err = c.record(result, pending, options); err != nil {
 			return nil, err
+		}
+		// The server does not record the rejection of an atomic batch.
+		if !options.Atomic && !slices.ContainsFunc(pending, (*attempted).isDoubtfulChange) {
+			deliveryID = ""
 		}
 		if len(pending) == 0 {
 			break
@@ -141,10 +142,11 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 }
 
 func attemptsOf(batch []*entry, options WriteOptions) []*attempted {
-	// A JSON patch may append to a list. An atomic batch may delete an object and create it again.
+	// A JSON patch may append to a list. A delete may find a new object, also one that its atomic batch creates.
 	isUnsafe := func(e *entry) bool {
-		return e.message.GetPatch().GetType() == bulkv1.PatchType_PATCH_TYPE_JSON ||
-			options.Atomic && e.message.GetDelete() != nil
+		deletion := e.message.GetDelete()
+		isPinned := (deletion.GetUid() != "" || deletion.GetResourceVersion() != "") && !options.Atomic
+		return e.message.GetPatch().GetType() == bulkv1.PatchType_PATCH_TYPE_JSON || deletion != nil && !isPinned
 	}
 	isUnsafeAsWhole := options.Atomic && slices.ContainsFunc(batch, isUnsafe)
 	all := make([]*attempted, len(batch))
@@ -198,6 +200,9 @@ func (c *Client) record(
 	}
 	if options.Atomic && again != nil {
 		again = sent
+	} else if slices.ContainsFunc(again, (*attempted).isDoubtfulChange) {
+		// The delivery continues, and its rejections stay.
+		again = slices.DeleteFunc(again, func(a *attempted) bool { return !c.isEarly(byID[a.message.Id]) })
 	}
 	return again, delay, nil
 }
@@ -225,10 +230,10 @@ func (c *Client) send(
 	request := c.request(operations, options)
 	request.DeliveryId = deliveryID
 	result, err := c.invoke(ctx, "WriteOnce", request)
-	if CodeOf(err) != Unimplemented || slices.ContainsFunc(operations, (*attempted).isDoubtfulCreate) {
+	if CodeOf(err) != Unimplemented || slices.ContainsFunc(operations, (*attempted).isDoubtful) {
 		return result, err
 	}
-	// A server up to 0.5.0 does not record its creates, so nobody could recognize their repetitions.
+	// A server up to 0.5.0 does not record its writes, so nobody could recognize their repetitions.
 	hasCreate := slices.ContainsFunc(operations, (*attempted).isCreate)
 	if hasCreate && !options.isRunTemporary && !options.DryRun {
 		// This fails at a server without the service.
@@ -239,9 +244,7 @@ func (c *Client) send(
 			"twice: upgrade all its members beyond 0.5.0, or omit RunID")}
 	}
 	for _, operation := range operations {
-		if hasCreate && options.Atomic || operation.isCreate() {
-			operation.isRepeatable = false
-		}
+		operation.isRepeatable = false
 	}
 	return c.invoke(ctx, "Write", request)
 }

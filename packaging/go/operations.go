@@ -49,7 +49,8 @@ type Patch struct {
 	Data   []byte
 }
 
-// Delete deletes an object. UID and ResourceVersion are preconditions if they are set.
+// Delete deletes an object. UID and ResourceVersion are preconditions if they are set. Without one, a delete whose
+// response is lost is not repeated.
 type Delete struct {
 	Target             Target
 	UID                types.UID

@@ -48,6 +48,9 @@ func TestTheSharedRetryCases(t *testing.T) {
 		"merge-patch": bulk.Patch{Target: target("a"), Type: types.MergePatchType, Data: []byte("{}")},
 		"json-patch":  bulk.Patch{Target: target("a"), Type: types.JSONPatchType, Data: []byte("[]")},
 		"delete":      bulk.Delete{Target: target("a")},
+
+		"delete-unseen": bulk.Delete{Target: target("a")},
+		"delete-by-uid": bulk.Delete{Target: target("a"), UID: "given"},
 	}
 	effects := map[string]bulk.Effect{"done": bulk.EffectDone, "rejected": bulk.EffectNotDone, "unknown": bulk.EffectUnknown}
 	path := cmp.Or(os.Getenv("TEST_CASES"), "../../Tests/BulkTests/Cases") + "/retries.txt"

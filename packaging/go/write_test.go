@@ -302,7 +302,8 @@ func (f *fixture) loseFirstResults() {
 func TestOutcomesAreTrueAfterALostResult(t *testing.T) {
 	f := setUp()
 	versioned := configMap("c", "new")
-	versioned.ResourceVersion = must(f.write(create("a"), create("b"), create("c"), create("d")))[2].ResourceVersion
+	created := must(f.write(create("a"), create("b"), create("c"), create("d"), create("e")))
+	versioned.ResourceVersion = created[2].ResourceVersion
 	addFinalizer := []byte(`[{"op": "add", "path": "/metadata/finalizers/-", "value": "example.com/b"}]`)
 	for _, test := range []struct {
 		operation bulk.Operation
@@ -312,11 +313,12 @@ func TestOutcomesAreTrueAfterALostResult(t *testing.T) {
 		{create(""), false, bulk.EffectDone},
 		{create("a"), false, bulk.EffectUnknown},
 		{create("Invalid"), false, bulk.EffectUnknown},
-		{bulk.Delete{Target: target("a")}, false, bulk.EffectDone},
+		{bulk.Delete{Target: target("a"), UID: created[0].UID}, false, bulk.EffectDone},
+		{bulk.Delete{Target: target("e")}, false, bulk.EffectUnknown},
 		{bulk.Patch{Target: target("b"), Data: []byte(`{"metadata": {"finalizers": ["example.com/a"]}}`)}, true,
 			bulk.EffectDone},
 		{bulk.Patch{Target: target("b"), Type: types.JSONPatchType, Data: addFinalizer}, false, bulk.EffectUnknown},
-		{bulk.Update{Object: versioned}, false, bulk.EffectUnknown},
+		{bulk.Update{Object: versioned}, false, bulk.EffectDone},
 		{bulk.Delete{Target: target("d")}, true, bulk.EffectUnknown},
 	} {
 		f.loseFirstResults()
@@ -331,11 +333,42 @@ func TestOutcomesAreTrueAfterALostResult(t *testing.T) {
 	expect(t, stored[0].(*corev1.ConfigMap).Finalizers, []string{"example.com/a", "example.com/b"})
 }
 
+func TestAnInterruptedWriteSparesWhatAnotherClientWritesMeanwhile(t *testing.T) {
+	patch := bulk.Patch{Target: target("a"), Data: []byte(`{"data": {"key": "own"}}`)}
+	update := bulk.Update{Object: configMap("a", "own")}
+	for _, operation := range []bulk.Operation{patch, update, bulk.Delete{Target: target("a")}} {
+		for _, isLost := range []bool{true, false} {
+			f := setUp()
+			must(f.write(create("a")))
+			_, isDelete := operation.(bulk.Delete)
+			var calls atomic.Int32
+			f.intercept = func(_ *bulkv1.Batch, send sender) (*http.Response, error) {
+				if calls.Add(1) > 1 {
+					return send()
+				}
+				must(io.ReadAll(must(send()).Body))
+				var other bulk.Operation = bulk.Update{Object: configMap("a", "other")}
+				if isDelete {
+					other = bulk.Create{Object: configMap("a", "other")}
+				}
+				must(f.write(other))
+				if isLost {
+					return nil, syscall.ECONNRESET
+				}
+				return respond(&bulkv1.Outcome{Code: 504, Effect: bulkv1.Effect_EFFECT_UNKNOWN, RetryAfterSeconds: 1})
+			}
+			outcomes, _ := f.write(operation)
+			expect(t, outcomes[0].Effect, map[bool]bulk.Effect{true: bulk.EffectUnknown, false: bulk.EffectDone}[isDelete])
+			expect(t, must(f.Read(ctx, f.maps)).Objects[0].(*corev1.ConfigMap).Data["key"], "other")
+		}
+	}
+}
+
 func TestADenialProvesNothingAboutALostAttempt(t *testing.T) {
 	f := setUp()
 	status := metav1.Status{Message: `admission webhook "a" denied the request`}
 	for code, operation := range map[int32]bulk.Operation{
-		400: create("a"), 422: create("a"), 404: bulk.Delete{Target: target("a")},
+		400: create("a"), 422: create("a"), 404: bulk.Delete{Target: target("a"), UID: "given"},
 	} {
 		var calls atomic.Int32
 		f.intercept = func(*bulkv1.Batch, sender) (*http.Response, error) {

@@ -59,7 +59,7 @@ class Patch:
 
 @dataclass(frozen=True)
 class Delete:
-    """Deletes an object. `uid` and `resource_version` are preconditions."""
+    """Deletes an object. `uid` and `resource_version` are preconditions. Without one, a lost delete is not repeated."""
 
     target: Target
     uid: str = ""

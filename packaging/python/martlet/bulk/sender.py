@@ -40,6 +40,11 @@ class _Attempted:
     def may_be_sent(self) -> bool:
         return self.is_repeatable or not self.may_have_taken_effect
 
+    @property
+    def is_change(self) -> bool:
+        """Whether only the mark of its delivery keeps it from taking effect twice."""
+        return self.message.WhichOneof("action") in ("update", "patch", "apply")
+
 
 class Sender:
     """For the batches of one write, each in a thread of its own. `settings` has their fields except the operations."""
@@ -70,9 +75,9 @@ class Sender:
         if has_definition and not self._settings.atomic:
             # A server up to 0.5.0 does not wait for it before the other operations.
             self._definitions.written_at = time.monotonic()
-        # A repeated operation must not see later ones, and a repeated apply must not create a deleted object again.
-        needs_delivery = self._settings.atomic or any(
-            entry.action == "apply" or not entry.has_kind_of(batch[0]) for entry in batch)
+        # A repeated operation must not see later ones either.
+        needs_delivery = (self._settings.atomic or any(one.is_change for one in attempted)
+                          or any(not entry.has_kind_of(batch[0]) for entry in batch))
         delivery_id = ""
         while True:
             sent_at = time.monotonic()
@@ -86,7 +91,7 @@ class Sender:
                         one.may_have_taken_effect = True
                         one.latest = _unknown(one.message.id, error.details() or "the connection was lost")
                     pending = [one for one in pending if one.may_be_sent]
-                if error.code() == grpc.StatusCode.UNIMPLEMENTED and _has_doubtful_create(pending):
+                if error.code() == grpc.StatusCode.UNIMPLEMENTED and _has_doubtful(pending):
                     # Another connection may reach a member that is upgraded.
                     if not backoff.wait():
                         break
@@ -96,10 +101,10 @@ class Sender:
                 self._connection.recover(error, backoff)
                 continue
             self._connection.was_reached = True
-            # The server does not record the rejection of an atomic batch.
-            if not self._settings.atomic:
-                delivery_id = ""
             pending, delay = self._record(result, pending, sent_at)
+            # The server does not record the rejection of an atomic batch.
+            if not self._settings.atomic and not _has_doubtful_change(pending):
+                delivery_id = ""
             if not pending or not backoff.wait(delay):
                 break
         if has_definition:
@@ -113,8 +118,9 @@ class Sender:
                 call.cancel()
 
     def _is_unsafe(self, message: pb.Operation) -> bool:
-        """A JSON patch may append to a list. An atomic batch may delete an object and create it again."""
-        is_unsafe = message.patch.type == pb.PATCH_TYPE_JSON or self._settings.atomic and message.HasField("delete")
+        """A JSON patch may append to a list. A delete may find a new object, also one that its atomic batch creates."""
+        is_pinned = bool(message.delete.uid or message.delete.resource_version) and not self._settings.atomic
+        is_unsafe = message.patch.type == pb.PATCH_TYPE_JSON or message.HasField("delete") and not is_pinned
         return is_unsafe and not self._settings.dry_run
 
     def _call(self, operations: list[_Attempted], delivery_id: str) -> pb.BatchResult:
@@ -123,16 +129,16 @@ class Sender:
         try:
             return self._invoke(self._connection.stub.WriteOnce, request)
         except grpc.RpcError as error:
-            if error.code() != grpc.StatusCode.UNIMPLEMENTED or _has_doubtful_create(operations):
+            if error.code() != grpc.StatusCode.UNIMPLEMENTED or _has_doubtful(operations):
                 raise
-        # A server up to 0.5.0 does not record its creates, so nobody could recognize their repetitions.
-        creates = [one for one in operations if one.message.HasField("create")]
-        if creates and not self._settings.run_is_temporary and not self._settings.dry_run:
+        # A server up to 0.5.0 does not record its writes, so nobody could recognize their repetitions.
+        has_create = any(one.message.HasField("create") for one in operations)
+        if has_create and not self._settings.run_is_temporary and not self._settings.dry_run:
             # This fails at a server without the service.
             self._invoke(self._connection.stub.Write, pb.Batch())
             raise BulkError("the server cannot resume a run without creating objects twice: upgrade all its members "
                             "beyond 0.5.0, or omit `run_id`", grpc.StatusCode.UNIMPLEMENTED.name)
-        for one in operations if creates and self._settings.atomic else creates:
+        for one in operations:
             one.is_repeatable = False
         return self._invoke(self._connection.stub.Write, request)
 
@@ -168,7 +174,12 @@ class Sender:
             if is_due and one.may_be_sent:
                 again.append(one)
                 delay = max(delay, outcome.retry_after_seconds)
-        return sent if again and self._settings.atomic else again, delay
+        if again and self._settings.atomic:
+            return sent, delay
+        if _has_doubtful_change(again):
+            # The delivery continues, and its rejections stay.
+            again = [one for one in again if self._is_early(by_id[one.message.id], sent_at)]
+        return again, delay
 
     def _is_early(self, outcome: pb.Outcome, sent_at: float) -> bool:
         """Whether an operation may succeed later, and is safe to send again."""
@@ -192,8 +203,12 @@ class Sender:
         return _unknown(outcome.index, outcome.message)
 
 
-def _has_doubtful_create(operations: list[_Attempted]) -> bool:
-    return any(one.may_have_taken_effect and one.message.HasField("create") for one in operations)
+def _has_doubtful(operations: list[_Attempted]) -> bool:
+    return any(one.may_have_taken_effect for one in operations)
+
+
+def _has_doubtful_change(operations: list[_Attempted]) -> bool:
+    return any(one.may_have_taken_effect and one.is_change for one in operations)
 
 
 def _failed_dependency(index: int) -> Outcome:
