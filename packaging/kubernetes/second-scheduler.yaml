@@ -54,7 +54,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 65534, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: scheduler
-        image: localhost/martlet:0.5.0
+        image: localhost/martlet:0.6.0
         command: [kube-scheduler, --config=/etc/martlet/config.yaml, --crash-history-file=/tmp/crashes]
         ports: [{name: https-metrics, containerPort: 10259}]
         livenessProbe: {httpGet: {path: /livez, port: 10259, scheme: HTTPS}}

@@ -9,7 +9,7 @@ package struct Build: Hashable, Sendable, CustomStringConvertible {
     package let commit: String
 
     /// The build of this process.
-    package static let current: Build = Build(version: "0.5.0", commit: unsafe String(cString: linkedCommit()))
+    package static let current: Build = Build(version: "0.6.0", commit: unsafe String(cString: linkedCommit()))
 
     package init(version: String, commit: String) {
         self.version = version
