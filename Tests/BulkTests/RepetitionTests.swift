@@ -50,6 +50,21 @@ struct RepetitionTests {
         #expect(verdicts == example.attempts.dropLast().map { _ in "again" } + [example.outcome])
     }
 
+    @Test("has a mark of its own although its client has set no IDs", arguments: ["update", "apply", "merge-patch"])
+    func isMarked(_ word: String) throws {
+        let object: [UInt8] = Array("{}".utf8)
+        let actions: [String: BulkOperation.Action] = [
+            "update": .update(object: object), "apply": .apply(object: object, isForced: false),
+            "merge-patch": .patch(.merge, object),
+        ]
+        let action: BulkOperation.Action = try #require(actions[word])
+        let operation = BulkOperation(target: Target(), action)
+        var batch = Batch()
+        batch.operations = [operation, operation]
+        let ids = RequestIDs(of: batch)
+        #expect((0..<2).map { ids.id(ofChange: operation, at: $0)?.rejection?.index } == [0, 1])
+    }
+
     private static let errors: [String: APIError] = [
         "timeout": APIError(store: .outcomeUnknown),
         "closed": APIError(store: .closed),

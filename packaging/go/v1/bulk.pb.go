@@ -442,7 +442,8 @@ type Batch struct {
 	// one object, however often it is sent.
 	RunId          string `protobuf:"bytes,11,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
 	RunIsTemporary bool   `protobuf:"varint,12,opt,name=run_is_temporary,json=runIsTemporary,proto3" json:"run_is_temporary,omitempty"` // nobody will resume the run, so the server may forget it sooner
-	// For a batch of several kinds, or with an apply: a random text that changes whenever the client has received a result.
+	// For a batch of several kinds, or with an update, patch or apply: a random text that changes whenever the client has
+	// received a result.
 	// If the batch is sent again with the same text, rejected operations stay rejected, and updates, patches and applies
 	// that were done are not executed again. Each operation needs an id of its own.
 	DeliveryId string `protobuf:"bytes,13,opt,name=delivery_id,json=deliveryId,proto3" json:"delivery_id,omitempty"`

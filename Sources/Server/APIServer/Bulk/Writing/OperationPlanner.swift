@@ -86,7 +86,7 @@ struct OperationPlanner: Sendable {
     func plan(_ operation: BulkOperation, at index: Int) throws(APIError) -> PlannedOperation {
         var planned: PlannedOperation = try planAction(of: operation, at: index)
         if planned.request.target.verb != "create" {
-            planned.request.requestID = requestIDs.id(ofChange: operation)
+            planned.request.requestID = requestIDs.id(ofChange: operation, at: index)
             planned.request.runPlace = requestIDs.runPlace(of: operation)
         }
         return planned

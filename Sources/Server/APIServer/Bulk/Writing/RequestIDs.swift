@@ -11,6 +11,8 @@ struct RequestIDs: Sendable {
     private let others: RequestSeries = RequestSeries(.ids)
     /// Nil unless the outcomes are recorded for a repetition of the batch.
     private var delivery: RequestSeries?
+    /// Whether the client has named the delivery. Only then are the IDs of its operations unique.
+    private let hasDeliveryID: Bool
     /// The creates of a run in an atomic batch have one mark, which saves room in the transaction. It has the index of the
     /// first one. The last one writes it, so that all objects exist at its revision.
     private var shared: (index: UInt64, lastPosition: Int)?
@@ -22,11 +24,10 @@ struct RequestIDs: Sendable {
         let runID: String = hasRun ? batch.runID : Self.randomID()
         prefix = runID + "/"
         run = RequestSeries(canBeResumed ? .run : .temporaryRun, runID: runID)
+        hasDeliveryID = !batch.deliveryID.isEmpty
         var deliveryID: String = batch.deliveryID
-        // The service's own repetition of an apply must not create a deleted object again either.
-        if deliveryID.isEmpty, batch.isAtomic, batch.operations.contains(where: \.isApply) {
-            deliveryID = Self.randomID()
-        }
+        // The service's own repetition must not undo another client's write either.
+        if !hasDeliveryID, batch.operations.contains(where: \.isChange) { deliveryID = Self.randomID() }
         if !deliveryID.isEmpty, !batch.isDryRun { delivery = RequestSeries(.temporaryRun, runID: "\0" + deliveryID) }
         guard batch.isAtomic else { return }
         for (position, operation) in batch.operations.enumerated() {
@@ -46,14 +47,14 @@ struct RequestIDs: Sendable {
             id = RequestID(text, in: run, index: shared?.index ?? index, sharesMark: sharesMark)
             id.place = runPlace(of: operation)
         }
-        if !isAtomic { id.rejection = delivery.map { ($0, operation.id) } }
+        if !isAtomic, hasDeliveryID { id.rejection = delivery.map { ($0, operation.id) } }
         return id
     }
 
-    /// Returns nil unless the batch has a delivery ID.
-    func id(ofChange operation: BulkOperation) -> RequestID? {
+    /// Returns nil unless the batch is a delivery.
+    func id(ofChange operation: BulkOperation, at position: Int) -> RequestID? {
         guard let delivery else { return nil }
-        let index: UInt64 = isAtomic ? 0 : operation.id
+        let index: UInt64 = isAtomic ? 0 : hasDeliveryID ? operation.id : UInt64(position)
         var id: RequestID = RequestID("", in: delivery, index: index, sharesMark: isAtomic)
         id.rejection = (delivery, index)
         return id
@@ -73,5 +74,10 @@ struct RequestIDs: Sendable {
 }
 
 extension BulkOperation {
-    fileprivate var isApply: Bool { if case .apply? = action { true } else { false } }
+    fileprivate var isChange: Bool {
+        switch action {
+        case .update?, .apply?, .patch?: true
+        default: false
+        }
+    }
 }
