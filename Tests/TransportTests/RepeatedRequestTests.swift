@@ -26,9 +26,7 @@ struct RepeatedRequestTests {
     }
 
     /// Sends one request twice. Returns how often it arrived, and what became of the second.
-    private func send(_ method: HTTPMethod, repeats: Bool) async throws
-        -> (arrived: Int, error: HTTPClientError?)
-    {
+    private func send(_ method: HTTPMethod) async throws -> (arrived: Int, error: HTTPClientError?) {
         let counter = Counter()
         let server = try await ServerBootstrap(
             group: MultiThreadedEventLoopGroup.singleton
@@ -40,8 +38,7 @@ struct RepeatedRequestTests {
         }
         .bind(host: "127.0.0.1", port: 0).get()
         let port = try #require(server.localAddress?.port)
-        var configuration = HTTPClientConfiguration(host: "127.0.0.1", port: port, tls: nil)
-        configuration.repeatsRequests = repeats
+        let configuration = HTTPClientConfiguration(host: "127.0.0.1", port: port, tls: nil)
         let client = try HTTPClient(configuration)
         let first = try await client.send(HTTPClientRequest(method, "/"))
         #expect(try await first.body.collect(upTo: 10).isEmpty)
@@ -56,18 +53,16 @@ struct RepeatedRequestTests {
         return (counter.value, failure)
     }
 
-    @Test("is sent again, if doing it twice does what doing it once does")
+    @Test("is sent again if it only reads")
     func repeats() async throws {
-        let put = try await send(.put, repeats: true)
-        #expect(put.arrived == 3 && put.error == nil)
-        let post = try await send(.post, repeats: true)
-        #expect(post.arrived == 2 && post.error == .disconnected)
+        let get = try await send(.get)
+        #expect(get.arrived == 3 && get.error == nil)
     }
 
-    @Test("is not, if the client is told so")
-    func doesNotRepeat() async throws {
-        let put = try await send(.put, repeats: false)
-        #expect(put.arrived == 2 && put.error == .disconnected)
+    @Test("fails if it writes", arguments: [HTTPMethod.post, .put, .patch, .delete])
+    func doesNotRepeat(method: HTTPMethod) async throws {
+        let write = try await send(method)
+        #expect(write.arrived == 2 && write.error == .disconnected)
     }
 }
 

@@ -26,7 +26,6 @@ struct MemberClients: Sendable {
                 bearerToken: token)
             configuration.idleConnectionsMax = 1024
             configuration.connectTimeout = .seconds(1)
-            configuration.repeatsRequests = false
             return try HTTPClient(configuration)
         }
     }

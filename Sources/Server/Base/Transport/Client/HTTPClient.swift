@@ -86,10 +86,7 @@ public final class HTTPClient: Sendable {
         if let kept = try popIdle() {
             do throws(HTTPClientError) {
                 return try await kept.send(bytes, kind: kind, timeout: request.timeout)
-            } catch .disconnected
-                where configuration.repeatsRequests
-                && request.isRepeatable ?? request.method.isRepeatable
-            {
+            } catch .disconnected where request.isRepeatable ?? request.method.isRepeatable {
                 // The server closed the connection while it was idle: retry on a new one.
             }
         }
@@ -249,10 +246,10 @@ public final class HTTPClient: Sendable {
 }
 
 extension HTTPMethod {
-    /// Whether the request is idempotent.
+    /// Whether the request changes nothing. A repeated PUT or DELETE could undo what another client has done meanwhile.
     var isRepeatable: Bool {
         switch self {
-        case .get, .head, .put, .delete, .options, .trace: true
+        case .get, .head, .options, .trace: true
         default: false
         }
     }

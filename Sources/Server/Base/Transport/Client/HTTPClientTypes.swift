@@ -20,9 +20,6 @@ public struct HTTPClientConfiguration: Sendable {
     public var idleConnectionsMax = 16
     /// For the connection, and again for the TLS handshake.
     public var connectTimeout = Duration.seconds(10)
-    /// Whether an idempotent request is sent again when its idle connection turns out to be closed. The
-    /// response may then be that of the second execution.
-    public var repeatsRequests = true
     /// Bytes of a response's head.
     public var headerBytesMax = 65_536
     /// Bytes of a response's body that are buffered. Above it, flow control stops the server.
