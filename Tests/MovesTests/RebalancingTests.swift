@@ -247,6 +247,23 @@ struct RebalanceTests {
         #expect((web.nodes == ["n0", "n1"]) == surges)
     }
 
+    @Test("repeats a surge without the node that has broken a rule, and opens that node again")
+    func retry() async throws {
+        let world = try RebalancingWorld(nodes: 4, zones: 2)
+        let web = try await world.add(ModelWorkload("web"), on: ["n0", "n1"])
+        for node in ["n2", "n3"] { try await world.add(ModelWorkload("on-\(node)", allowsSurge: false), on: [node]) }
+        let command: ModelCommand = world.start { $0.plan.maxEvictions = 1 }
+        try await world.run(seconds: 1)
+        let move: MoveReport.Pod = try #require(command.plan?.pods.first)
+        let (sibling, wrong) = move.from == "n0" ? ("n1", "n3") : ("n0", "n2")
+        for node in [move.to, sibling] { world.set(taint: "reserved", true, on: node) }
+        #expect(try await world.run(seconds: 30) { $0.markedNodes.taintedByCommand[wrong] != nil })
+        world.set(taint: "reserved", false, on: move.to)
+        #expect(try await world.run(seconds: 30) { $0.markedNodes.taintedByCommand[wrong] == nil } && !command.isOver)
+        try await world.finish()
+        #expect(command.hasSucceeded && web.nodes == [sibling, move.to] && world.outages == [])
+    }
+
     @Test("keeps replicas together that were together before its first move")
     func crowded() async throws {
         let world = try RebalancingWorld(nodes: 2)

@@ -106,6 +106,8 @@ struct Setback: Equatable, Sendable {
 
     var kind: Kind
     var message: String
+    /// The node of a replacement, if another one might do.
+    var wrongNode: String?
 
     init(_ kind: Kind, _ message: String) {
         self.kind = kind

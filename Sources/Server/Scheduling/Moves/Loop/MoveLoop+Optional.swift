@@ -118,6 +118,8 @@ extension Move {
     /// For a replacement that has got the wrong node.
     func setback(on node: String, _ reason: String) -> Setback {
         let place: String = "the replacement of pod \(planned.pod) has got \(node)"
-        return Setback(hasLeft ? .futile : .rejected, "\(place), which does not help: \(reason)")
+        var setback = Setback(hasLeft ? .futile : .rejected, "\(place), which does not help: \(reason)")
+        if node != planned.from { setback.wrongNode = node }
+        return setback
     }
 }

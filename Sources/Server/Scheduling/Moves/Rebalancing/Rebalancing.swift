@@ -16,6 +16,7 @@ struct Rebalancing {
     /// The moves that have not begun, in order.
     private(set) var planned: [Move] = []
     private(set) var loop: MoveLoop
+    private var retries: Retries = Retries()
     /// The nodes that are to become empty, or to lose load.
     private var sources: Set<String>
     /// Those that are to become empty, and have not been seen so.
@@ -46,12 +47,16 @@ struct Rebalancing {
         emptyNodes.subtract(moves.filter { !$0.freesSource }.map(\.to))
     }
 
-    var isOver: Bool { planned.isEmpty && loop.moves.isEmpty }
+    var isOver: Bool { unfinished.isEmpty }
 
-    var closedNodes: Set<String> { sources.union(emptyNodes).subtracting(isInLastStage ? opened : []) }
+    private var unfinished: [Move] { planned + retries.waiting + loop.running }
+
+    var closedNodes: Set<String> {
+        sources.union(emptyNodes).subtracting(isInLastStage ? opened : []).union(retries.closedNodes)
+    }
 
     /// The opened nodes stay closed until the other sources are empty, whose pods would take their room.
-    private var isInLastStage: Bool { (planned + loop.running).allSatisfy { lastSources.contains($0.planned.from) } }
+    private var isInLastStage: Bool { unfinished.allSatisfy { lastSources.contains($0.planned.from) } }
 
     /// Tries all moves as dry runs, and accepts the downtime of single replicas if the options allow it.
     mutating func preview() async throws(APIError) -> [(move: Move, preview: MovePreview)] {
@@ -69,7 +74,8 @@ struct Rebalancing {
     ///
     /// - Returns: How many have begun.
     mutating func begin(countMax: Int) -> Int {
-        var busy: Set<String> = Set(loop.running.map(\.workload))
+        guard retries.closedNodes.isEmpty else { return 0 }
+        var busy: Set<String> = Set((loop.running + retries.waiting).map(\.workload))
         let isLast: Bool = isInLastStage
         var count: Int = 0
         for var move in planned.sorted(by: { $0.pod.priority > $1.pod.priority }) where count < countMax {
@@ -86,10 +92,14 @@ struct Rebalancing {
     }
 
     /// Lets the running moves end.
-    mutating func beginNoMore() { planned = [] }
+    mutating func beginNoMore() {
+        planned = []
+        retries.remove()
+    }
 
     mutating func cancel() {
         planned = []
+        retries = Retries()
         sources = []
         emptyNodes = []
         neededNodes.formUnion(loop.running.filter { $0.hasLeft && $0.replacement == nil }.map(\.planned.from))
@@ -99,9 +109,19 @@ struct Rebalancing {
     mutating func step() async -> [MoveEvent] {
         let closed: Set<String> = closedNodes
         loop.scope?.closedNodes = closed
-        var events: [MoveEvent] = await loop.step()
-        for case .gaveUp(let move, _) in events { giveUp(like: move) }
-        let busy: Set<String> = Set((planned + loop.running).map(\.planned.from))
+        var events: [MoveEvent] = []
+        for event in await loop.step() {
+            if case .gaveUp(let move, let setback) = event {
+                if sources.contains(move.planned.from), retries.add(move, after: setback) {
+                    loop.cluster.warn("\(setback.message); the move is repeated without that node")
+                    continue
+                }
+                giveUp(like: move)
+            }
+            events.append(event)
+        }
+        retries.step(&loop)
+        let busy: Set<String> = Set(unfinished.map(\.planned.from))
         for node in unfreed.subtracting(busy).subtracting(neededNodes).sorted() {
             do throws(APIError) {
                 guard try await !loop.cluster.ask({ $0.isInUse(nodeNamed: node) }) else { continue }
@@ -119,6 +139,7 @@ struct Rebalancing {
             failed.planned.freesSource ? move.planned.from == node : move.workload == failed.workload
         }
         planned.removeAll(where: isAffected)
+        retries.remove(where: isAffected)
         // The replacement of an evicted pod is still watched.
         loop.cancel { isAffected($0) && !$0.hasLeft }
         if failed.hasLeft, failed.replacement == nil { neededNodes.insert(node) }
