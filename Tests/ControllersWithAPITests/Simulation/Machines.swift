@@ -90,7 +90,7 @@ struct Machines {
             changed.status.phase = "Running"
             changed.status.podIP = "10.1.\(pod.metadata.uid.utf8.first ?? 0).\(pod.metadata.uid.utf8.last ?? 0)"
             changed.status.conditions = [CoreV1.PodCondition { ($0.type, $0.status) = ("Ready", "True") }]
-        } else if pod.metadata.label("ends") != nil {
+        } else if pod.metadata.label("ends") != nil || pod.metadata.label("martlet.dev/directory-task") != nil {
             changed.status.phase = "Succeeded"
         }
         if changed != pod { _ = try await api.admin.updateStatus(changed) }
