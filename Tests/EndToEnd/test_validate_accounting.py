@@ -129,6 +129,12 @@ def test_the_documents_of_other_tools_are_no_change(tmp_path):
     assert checkout.diff().returncode == 0
 
 
+def test_the_settings_are_no_manifest_whatever_they_mention(tmp_path):
+    settings = "charts:\n- path: web\n  apiVersions: [monitoring.coreos.com/v1]\n"
+    checkout = Checkout(tmp_path, {**chart("web"), ".martlet.yaml": settings})
+    assert checkout.findings(".") == checkout.findings("--changed", ".martlet.yaml") == []
+
+
 def test_the_namespace_of_a_release_is_not_guessed(tmp_path):
     files = chart("web", a=manifest("ConfigMap", "a", "  namespace: {{ .Release.Namespace }}"))
     checkout = Checkout(tmp_path, {**files, ".martlet.yaml": "charts: [{path: web}]"})

@@ -24,6 +24,7 @@ enum OtherTools {
 
     /// Whether the name of a file is that of another tool's configuration, and its content does not contradict that.
     static func isConfiguration(_ file: Path) -> Bool {
+        if file.name == RepositorySettings.fileName { return true }
         if ["workflows", "ISSUE_TEMPLATE"].contains(file.parent.name), file.parent.parent.name == ".github" {
             return true
         }
