@@ -243,3 +243,14 @@ def test_an_extender_can_veto_a_preemption(cluster, extender, excluded):
         assert "deletionTimestamp" not in cluster.get(f"{PODS}/{name}")["metadata"]
     extender.excluded = set()
     assert cluster.until(lambda: cluster.get(f"{PODS}/important")["spec"]["nodeName"]) == "node-1"
+
+
+@pytest.mark.parametrize("spared", ["node-1", "node-2"])
+@pytest.mark.parametrize("prefix", ["", "on-"], ids=["node", "victim"])
+def test_a_vetoed_preemption_is_tried_on_another_node(cluster, extender, spared, prefix):
+    start(cluster, configured(cluster, {"extenders": [{"urlPrefix": extender.url, "preemptVerb": "preempt"}]}))
+    for node in ("node-1", "node-2"):
+        place(cluster, f"on-{node}", limits={"cpu": "3"}, nodeSelector={"kubernetes.io/hostname": node})
+    extender.excluded = {prefix + spared}
+    assert place(cluster, "important", limits={"cpu": "3"}, priorityClassName="system-cluster-critical") != spared
+    assert "deletionTimestamp" not in cluster.get(f"{PODS}/on-{spared}")["metadata"]

@@ -18,7 +18,7 @@ final class EngineDriver {
         /// Completed bindings, and whether they succeeded.
         var bindings: [(Placement, Bool)] = []
         /// Preemptions whose victims could not be deleted.
-        var failedPreemptions: [Preemption] = []
+        var failedPreemptions: [(Preemption, Preemption.Failure)] = []
         /// Pods whose idle claims could not be deallocated. The engine decides again, as they may be in use by now.
         var failedDeallocations: [Preemption.Pod] = []
         var nodes: [NodeUpdates.Update] = []
@@ -148,7 +148,7 @@ final class EngineDriver {
         for (placement, succeeded) in input.bindings {
             engine.finishBinding(of: placement, succeeded: succeeded, now: now)
         }
-        for preemption in input.failedPreemptions { engine.failPreemption(preemption, now: now) }
+        for (preemption, failure) in input.failedPreemptions { engine.failPreemption(preemption, failure, now: now) }
         for pod in input.failedDeallocations { engine.retry(pod, now: now) }
         engine.apply(input, now: now)
         engine.finishAllocation(of: input.writtenClaims, now: now)

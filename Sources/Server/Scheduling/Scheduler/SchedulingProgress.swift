@@ -36,8 +36,7 @@ struct SchedulingProgress {
         case prepared(Placement, succeeded: Bool)
         case allocated(Placement, SchedulingWriter.ClaimsResult)
         case deallocated(usedBy: Preemption.Pod, succeeded: Bool)
-        /// Whether all victims were deleted.
-        case preempted(Preemption, succeeded: Bool)
+        case preempted(Preemption, failure: Preemption.Failure?)
         case reported(PodName, succeeded: Bool)
         case reportedGroup(PodName, succeeded: Bool)
         case published(succeeded: Bool)
@@ -61,7 +60,7 @@ struct SchedulingProgress {
     private var failedDeallocations: [Preemption.Pod] = []
     private var preemptions = 0
     private var pendingPreemptions: [Preemption] = []
-    private var failedPreemptions: [Preemption] = []
+    private var failedPreemptions: [(Preemption, Preemption.Failure)] = []
     private var podReports: PendingWrites<PodReport> = PendingWrites(concurrencyMax: reportsMax)
     private var groupReports: PendingWrites<GroupReport> = PendingWrites(concurrencyMax: reportsMax)
     private var policyReports: PendingWrites<PolicyStatus> = PendingWrites(concurrencyMax: 1)
@@ -132,9 +131,9 @@ struct SchedulingProgress {
             }
         case .advised(let result): advice = result
         case .deallocated(let pod, let succeeded): if !succeeded { failedDeallocations.append(pod) }
-        case .preempted(let preemption, let succeeded):
+        case .preempted(let preemption, let failure):
             preemptions -= 1
-            if !succeeded { failedPreemptions.append(preemption) }
+            if let failure { failedPreemptions.append((preemption, failure)) }
         case .reported(let pod, let succeeded): podReports.end(pod, succeeded: succeeded, now: now)
         case .reportedGroup(let group, let succeeded): groupReports.end(group, succeeded: succeeded, now: now)
         case .published(let succeeded): policyReports.end(PolicyStatus.objectName, succeeded: succeeded, now: now)

@@ -201,7 +201,7 @@ final class SchedulingSession: Sendable {
             metrics.record(succeeded ? .scheduled : .error, profile: placement.schedulerName, after: end - began)
             if succeeded { metrics.recordBinding(attempts: placement.attempts, after: end - placement.waitingSince) }
             return .bound(placement, succeeded: succeeded)
-        case .preempt(let preemption): return .preempted(preemption, succeeded: await writer.perform(preemption))
+        case .preempt(let preemption): return .preempted(preemption, failure: await writer.perform(preemption))
         case .report(let report): return .reported(report.pod, succeeded: await writer.report(report))
         case .deallocate(let claim, let pod):
             return .deallocated(usedBy: pod, succeeded: await writer.deallocate(claim, usedBy: pod.uid))

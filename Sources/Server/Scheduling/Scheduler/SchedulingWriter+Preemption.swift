@@ -6,24 +6,24 @@ import SchedulerEngine
 import Wire
 
 extension SchedulingWriter {
-    /// Deletes the victims of a preemption. Returns whether all of them are being deleted.
-    func perform(_ preemption: Preemption) async -> Bool {
+    /// Deletes the victims of a preemption. Returns nil if all of them are being deleted.
+    func perform(_ preemption: Preemption) async -> Preemption.Failure? {
         do throws(ExtenderFailure) {
-            guard try await extenders.accept(preemption) else { return false }
+            guard try await extenders.accept(preemption) else { return .vetoed }
         } catch {
             logger.warning("\(error)")
-            return false
+            return .error
         }
         do throws(APIError) {
             for victim in preemption.victims { try await delete(victim, for: preemption) }
-            return true
+            return nil
         } catch {
             logger.info(
                 "no room could be made for a pod",
                 metadata: [
                     "pod": "\(preemption.preemptor.name)", "node": "\(preemption.node)", "error": "\(error.message)",
                 ])
-            return false
+            return .error
         }
     }
 

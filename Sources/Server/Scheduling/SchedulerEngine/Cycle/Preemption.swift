@@ -10,6 +10,13 @@ public struct Preemption: Equatable, Sendable {
         init(_ entry: PodEntry) { (name, uid) = (entry.description.name, entry.description.uid) }
     }
 
+    /// Why not all victims are being deleted.
+    public enum Failure: Sendable {
+        /// An extender has rejected the node or a victim.
+        case vetoed
+        case error
+    }
+
     public var preemptor: Pod
     public var schedulerName: String
     public var node: String
@@ -114,6 +121,18 @@ extension SchedulerEngine {
     mutating func preemptionCandidate(
         for entry: PodEntry, _ cache: ClassCache, reasons: inout ReasonCounts
     ) -> PreemptionCandidate? {
+        if !entry.vetoedNodes.isEmpty {
+            var partial = ReasonCounts()
+            if let other = leastHarmfulCandidate(for: entry, cache, reasons: &partial) { return other }
+            // An extender may have changed its mind.
+            entry.vetoedNodes = []
+        }
+        return leastHarmfulCandidate(for: entry, cache, reasons: &reasons)
+    }
+
+    private mutating func leastHarmfulCandidate(
+        for entry: PodEntry, _ cache: ClassCache, reasons: inout ReasonCounts
+    ) -> PreemptionCandidate? {
         let budgets = Array(budgets.values)
         let slotCount = table.slotCount
         let enough = max(Self.preemptionCandidatesMin, slotCount / 10)
@@ -126,11 +145,12 @@ extension SchedulerEngine {
         var best: PreemptionCandidate?
         var unresolvable: [[String]] = []
         var (count, isAnyHarmless) = (0, false)
+        let vetoed: Set<Int> = Set(entry.vetoedNodes.compactMap { table.indexByName[$0] })
         // Begins elsewhere each time, so that not always the same nodes are compared.
         let start = slotCount == 0 ? 0 : Int(entry.number % UInt64(slotCount))
         for slot in start..<start + slotCount {
             let node = slot < slotCount ? slot : slot - slotCount
-            guard isResolvable(node, for: entry.podClass, cache) else { continue }
+            guard isResolvable(node, for: entry.podClass, cache), !vetoed.contains(node) else { continue }
             let known = isCached && node != ownNode ? preemptionDryRuns[node] : nil
             var result = known ?? dryRunPreemption(on: node, for: entry, cache, budgets, asksStrategy: false)
             if isCached, known == nil, node != ownNode { preemptionDryRuns[node] = result }

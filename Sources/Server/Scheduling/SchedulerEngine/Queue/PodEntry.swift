@@ -54,6 +54,8 @@ final class PodEntry {
     var classIndex = -1
     /// The node to which it is nominated: others were or are being removed there.
     var nominatedNode: String?
+    /// The nodes on which an extender has rejected its preemption. They are tried again after all others.
+    var vetoedNodes: [String] = []
     /// The claims that are written before it is bound.
     var placedClaims: [PlacedClaim] = []
     /// The volumes that it takes on its node; for ``NodeTable`` only.
