@@ -264,6 +264,22 @@ struct RebalanceTests {
         #expect(command.hasSucceeded && web.nodes == [sibling, move.to] && world.outages == [])
     }
 
+    @Test("never taints a node outside its selector, even if a replacement gets it")
+    func excluded() async throws {
+        let world = try RebalancingWorld(nodes: 2)
+        try world.addNode("n2", zone: "z1")
+        let web = try await world.add(ModelWorkload("web"), on: ["n0"])
+        for node in ["n1", "n2"] { try await world.add(ModelWorkload("on-\(node)", allowsSurge: false), on: [node]) }
+        let pool = MetaV1.LabelSelector { $0.matchLabels = ["topology.kubernetes.io/zone": "z0"] }
+        let options = MartletSchedulingV1.PlanOptions { $0.nodeSelector = pool }
+        let command: ModelCommand = world.start { $0.plan.options = options }
+        try await world.run(seconds: 1)
+        world.set(taint: "reserved", true, on: try #require(command.plan?.pods.first).to)
+        #expect(try await !world.run(seconds: 60) { $0.markedNodes.taintedByCommand["n2"] != nil })
+        try await world.finish()
+        #expect(command.isOver && !command.hasSucceeded && web.nodes == ["n0"] && world.outages == [])
+    }
+
     @Test("keeps replicas together that were together before its first move")
     func crowded() async throws {
         let world = try RebalancingWorld(nodes: 2)

@@ -63,9 +63,7 @@ extension MoveLoop {
         guard !new.spec.nodeName.isEmpty, !move.isHelpful else { return nil }
         var placed: PodMove = move.planned
         placed.to = new.spec.nodeName
-        if let reason = try await objection(to: placed.to, of: move, scope) {
-            return move.setback(on: placed.to, reason)
-        }
+        if let setback = try await objection(to: placed.to, of: move, scope) { return setback }
         move.unjudged = PlacedMove(placed, pod: move.pod, replacement: new.name)
         return nil
     }
@@ -82,12 +80,18 @@ extension MoveLoop {
     }
 
     /// Why the node that the scheduler has chosen is outside of the plan; nil if it is not.
-    private func objection(to node: String, of move: Move, _ scope: OptionalScope) async throws(APIError) -> String? {
-        if node == move.planned.from || scope.closedNodes.contains(node) { return "that node is to lose pods" }
+    private func objection(to node: String, of move: Move, _ scope: OptionalScope) async throws(APIError) -> Setback? {
+        if node == move.planned.from || scope.closedNodes.contains(node) {
+            return move.setback(on: node, "that node is to lose pods")
+        }
         let isSelected: Bool = try await cluster.ask { [selector = scope.options.nodes] in
             $0.node(named: node).map { selector.accepts($0.labels) } ?? true
         }
-        return isSelected ? nil : "that node does not match the node selector"
+        guard !isSelected else { return nil }
+        var setback: Setback = move.setback(on: node, "that node does not match the node selector")
+        // A repetition would taint a node that the user has excluded.
+        setback.wrongNode = nil
+        return setback
     }
 
     /// Applies the plan's rules to the nodes that replacements have got. That copies the cluster, so it is done for all
