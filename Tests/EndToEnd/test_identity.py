@@ -120,7 +120,7 @@ def test_an_existing_cluster_gets_new_keys_only_on_request(tmp_path, etcd, origi
     if origin == "restored":
         martlet("store", "restore", tmp_path / "backup.snap", "--data-dir", plane.data)
     elif origin == "imported":
-        martlet("store", "import", "--etcd", urls, "--data-dir", plane.data)
+        assert "copy the cluster's pki/" in martlet("store", "import", "--etcd", urls, "--data-dir", plane.data)
     else:
         shutil.copytree(old.data / "log", plane.data / "log")
     if origin == "salvaged":

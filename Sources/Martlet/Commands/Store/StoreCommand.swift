@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandSupport
 import Glibc
 import KubeClient
+import Posix
 import Store
 import Transport
 import Wire
@@ -32,6 +33,11 @@ struct StoreCommand: AsyncParsableCommand {
             Status.self, Member.self, Transfer.self, Compact.self, Snapshot.self, Verify.self,
             Restore.self, UndeleteObjects.self, Import.self, Export.self, Recover.self, SalvageLog.self, Dump.self,
         ])
+
+    /// Follows the command that starts a new store, which fails without the cluster's keys.
+    static func remindOfKeys(in dataDir: String) {
+        if !Files.exists(dataDir + "/pki/ca.crt") { print("Before that, copy the cluster's pki/ to \(dataDir)") }
+    }
 
     struct Member: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

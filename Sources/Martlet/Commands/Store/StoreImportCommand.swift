@@ -53,7 +53,7 @@ extension StoreCommand {
             try ServedRecord.acceptNewStore(in: dataDir, isEncrypted: encryption?.fingerprints.encrypts ?? false)
             let keys = encryptionProviderConfig.map { " --encryption-provider-config \($0)" } ?? ""
             print("Start it with: martlet serve --data-dir \(dataDir)\(keys)")
-            if !Files.exists(dataDir + "/pki/ca.crt") { print("Before that, copy the cluster's pki/ to \(dataDir)") }
+            StoreCommand.remindOfKeys(in: dataDir)
         }
 
         private func importSnapshot(

@@ -72,7 +72,7 @@ extension StoreCommand {
             let keys = summary.encryptionKeys.keys.sorted().joined(separator: ", ")
             print(next(founders) + (keys.isEmpty ? "" : " --encryption-provider-config FILE"))
             if !keys.isEmpty { print("FILE must have these encryption keys: \(keys.printable)") }
-            if !Files.exists(dataDir + "/pki/ca.crt") { print("Before that, copy the cluster's pki/ to \(dataDir)") }
+            StoreCommand.remindOfKeys(in: dataDir)
         }
 
         private func next(_ founders: [InitialCluster.Member]) -> String {
