@@ -193,6 +193,23 @@ def test_a_dependency_has_the_version_of_its_lock(tmp_path):
     assert found(change, "--allow-network") == ["shop/Chart.yaml:4 build-failed"]
 
 
+@pytest.mark.parametrize("is_ignored", [False, True])
+def test_a_local_dependency_is_rendered_from_its_committed_archive(tmp_path, is_ignored):
+    old = {
+        **WEB_VERSIONS["1.0.0"],
+        "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n"
+        "dependencies: [{name: web, repository: 'file://../web', version: 1.0.0}]",
+        ".gitignore": "*.tgz" * is_ignored,
+        "shop/charts/web-1.0.0.tgz": archive(WEB_VERSIONS["1.0.0"]),
+    }
+    change = Change(tmp_path, old, {"shop/charts/web-1.0.0.tgz": archive(WEB_VERSIONS["1.1.0"])})
+    initialize(change.root)
+    assert change.objects("shop") == [REMOVED_CLAIM] * (not is_ignored)
+    (change.root / "web/templates/claim.yaml").unlink()
+    assert change.objects("shop", "--base", "HEAD") == [REMOVED_CLAIM] * is_ignored
+    assert change.uncompared() == ["web/templates/claim.yaml"] * (not is_ignored)
+
+
 def test_only_the_changed_release_is_rendered_and_the_checkout_is_locked(tmp_path):
     applications = {
         f"apps/{name}.yaml": custom("Application", name, source={"repoURL": URL, "path": name}) for name in "ab"

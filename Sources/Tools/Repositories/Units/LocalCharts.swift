@@ -8,8 +8,13 @@ struct LocalCharts: Sendable {
     /// What git ignores.
     let ignored: Set<Path>
 
-    /// Returns the chart of a `file://` dependency.
+    /// Returns the chart of a `file://` dependency; nil if Helm renders an archive of it instead.
     func source(of dependency: ValueMap, in chart: Chart) -> Chart? {
+        guard let source = directory(of: dependency, in: chart) else { return nil }
+        return archives(of: dependency, in: chart).contains(where: \.isCurrent) ? nil : source
+    }
+
+    private func directory(of dependency: ValueMap, in chart: Chart) -> Chart? {
         chart.path(of: dependency).flatMap { Chart(in: $0, permissions) }
     }
 
@@ -37,18 +42,18 @@ struct LocalCharts: Sendable {
     func archives(of dependency: ValueMap, in chart: Chart) -> [(name: String, isCurrent: Bool)] {
         let name: String = dependency.text("name")
         let constraint: String = dependency["version"]?.scalarText ?? ""
-        // The archive of a local chart lacks its later changes.
-        let isLocal: Bool = source(of: dependency, in: chart) != nil
+        let isLocal: Bool = directory(of: dependency, in: chart) != nil
         return chart.directory.appending("charts").entries.map(\.name).filter { $0.hasSuffix(".tgz") }.compactMap {
             file in
-            if file == "\(name).tgz" { return (file, !isLocal) }
-            let version = String(file.dropFirst(name.count + 1).dropLast(4).trimmingPrefix("v"))
-            guard file.hasPrefix("\(name)-"), version.first?.isNumber == true else { return nil }
-            // Helm renders a committed archive of any version. An ignored one is left from an earlier download.
+            // Helm renders a committed archive of any version. An ignored one is left from an earlier build, and
+            // lacks the later changes of a local chart.
             let isIgnored: Bool = chart.directory.appending("charts/\(file)").lineage.prefix(2).contains(
                 where: ignored.contains)
+            if file == "\(name).tgz" { return (file, !isIgnored || !isLocal) }
+            let version = String(file.dropFirst(name.count + 1).dropLast(4).trimmingPrefix("v"))
+            guard file.hasPrefix("\(name)-"), version.first?.isNumber == true else { return nil }
             let wanted: String = chart.version(of: dependency) ?? constraint
-            return (file, !isLocal && (!isIgnored || Self.version(version, matches: wanted) != false))
+            return (file, !isIgnored || !isLocal && Self.version(version, matches: wanted) != false)
         }
     }
 
