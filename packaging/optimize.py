@@ -8,9 +8,12 @@ llvm-objcopy can remove them: after GNU strip, it crashes at its start.
 """
 
 import collections
+import contextlib
+import os
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 import sys
 import tempfile
@@ -24,6 +27,8 @@ UNCHANGED_ARCHIVES = ("libcrypto.a", "libsodium.a")
 #: BOLT cannot update the relative pointers in Swift's metadata, so each function keeps a jump at its old address.
 COMMON_FLAGS = ("--lite", "--force-patch")
 PERIOD_SECONDS = 8
+#: If a server has ended inside a spin lock of BOLT's, its child never does. It has written the blocks' counts by then.
+LAST_PROFILE_SECONDS = 120
 
 
 def defined_functions(file: pathlib.Path) -> list[tuple[str, str]]:
@@ -73,6 +78,19 @@ def bolt(binary: pathlib.Path, output: pathlib.Path, functions: pathlib.Path, *f
         sys.exit(f"BOLT has failed:\n{done.stdout[-4000:]}")
 
 
+def run_with_children(words: list[str | pathlib.Path], lock: pathlib.Path, seconds: float) -> None:
+    """Runs a command, and gives the processes that it leaves behind `seconds` to release the lock. Ends the rest."""
+    with subprocess.Popen(words, start_new_session=True) as command:
+        try:
+            if command.wait() != 0:
+                sys.exit(f"the training has failed with status {command.returncode}")
+            if subprocess.run(["flock", "--timeout", str(seconds), lock, "true"], check=False).returncode != 0:
+                print("==> a profile lacks some indirect calls, because its writer hangs", file=sys.stderr)
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(command.pid, signal.SIGKILL)
+
+
 def train(instrumented: pathlib.Path, client: pathlib.Path, work: pathlib.Path) -> pathlib.Path:
     """Returns the sum of the servers' profiles. A child of each server writes one, and holds the lock until it ends."""
     lock = work / "lock"
@@ -85,10 +103,9 @@ def train(instrumented: pathlib.Path, client: pathlib.Path, work: pathlib.Path) 
         exec {shlex.quote(str(instrumented))} "$@"
         """)
     server.chmod(0o755)
-    subprocess.run(["/usr/bin/python3", "-B", TRAINING, "--martlet", server, "--client", client, "--work",
-                    work / "training", "--linger", str(PERIOD_SECONDS + 2)], check=True)
+    run_with_children(["/usr/bin/python3", "-B", TRAINING, "--martlet", server, "--client", client, "--work",
+                       work / "training", "--linger", str(PERIOD_SECONDS + 2)], lock, LAST_PROFILE_SECONDS)
     profile = work / "profile"
-    subprocess.run(["flock", lock, "true"], check=True)
     subprocess.run([LLVM / "merge-fdata", "-o", profile, *(run / "counts" for run in work.glob("run.*"))], check=True)
     return profile
 
