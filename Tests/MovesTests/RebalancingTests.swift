@@ -264,6 +264,28 @@ struct RebalanceTests {
         #expect(command.hasSucceeded && web.nodes == [sibling, move.to] && world.outages == [])
     }
 
+    @Test("frees its node although the scheduler prefers every node of the sibling's zone")
+    func manyWrongNodes() async throws {
+        let world = try RebalancingWorld(nodes: 1)
+        for number in 1...8 { try world.addNode("n\(number)", zone: "z1") }
+        try world.addNode("n9")
+        let web = try await world.add(ModelWorkload("web"), on: ["n0", "n1"])
+        for number in 1...9 {
+            try await world.add(ModelWorkload("on-\(number)", allowsSurge: false), on: ["n\(number)"])
+        }
+        let command: ModelCommand = world.start { $0.plan.maxEvictions = 1 }
+        try await world.run(seconds: 1)
+        for node in ["n1", "n9"] { world.set(taint: "reserved", true, on: node) }
+        let wrong: [String] = (2...8).map { "n\($0)" }
+        #expect(
+            try await world.run(seconds: 120) { world in
+                wrong.allSatisfy { world.markedNodes.taintedByCommand[$0] != nil }
+            })
+        world.set(taint: "reserved", false, on: "n9")
+        try await world.finish()
+        #expect(command.hasSucceeded && web.nodes == ["n1", "n9"] && world.outages == [])
+    }
+
     @Test("never taints a node outside its selector, even if a replacement gets it")
     func excluded() async throws {
         let world = try RebalancingWorld(nodes: 2)

@@ -7,7 +7,8 @@ import Wire
 /// The scheduler would choose that node again, so it is closed until the next replacement has a node. That would
 /// disturb other moves, so one retry is placed at a time.
 struct Retries {
-    private static let attemptsMax: Int = 4
+    /// For a quorum in three zones, two of three nodes are wrong.
+    private static let attemptsMax: Int = 16
 
     private(set) var waiting: [Move] = []
     /// The UID of the pod whose wrong nodes are closed.
