@@ -92,8 +92,9 @@ def test_reads_are_repeated(run, command, text, count):
 
 @pytest.mark.parametrize("faults, status, requests", [
     ([(429, 0), (500, 0)], 0, 3), ([(429, 0)] * 20, 1, 11), ([(503, None)], 1, 1), ([(409, 0)], 1, 1),
-    ([(429, 2**63 - 1)], 1, 1), ([(None, None)], 69, 1),
+    ([(429, 2**63 - 1)], 1, 1), ([(None, None)], 1, 1),
 ])
 def test_a_write_is_repeated_only_if_the_server_asks(run, faults, status, requests):
     done, times = run("martlet-wire submit -f - --kubeconfig config", "POST", faults)
     assert (done.returncode, len(times)) == (status, requests), done.stderr
+    assert ("unknown outcome" in done.stderr) == (faults == [(None, None)]), done.stderr
