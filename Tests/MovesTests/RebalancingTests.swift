@@ -297,6 +297,7 @@ struct RebalanceTests {
         let command: ModelCommand = world.start { $0.plan.options = options }
         try await world.run(seconds: 1)
         world.set(taint: "reserved", true, on: try #require(command.plan?.pods.first).to)
+        #expect(try await world.run(seconds: 60) { _ in web.nodes.contains("n2") })
         #expect(try await !world.run(seconds: 60) { $0.markedNodes.taintedByCommand["n2"] != nil })
         try await world.finish()
         #expect(command.isOver && !command.hasSucceeded && web.nodes == ["n0"] && world.outages == [])

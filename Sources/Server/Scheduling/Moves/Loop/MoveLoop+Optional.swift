@@ -87,11 +87,8 @@ extension MoveLoop {
         let isSelected: Bool = try await cluster.ask { [selector = scope.options.nodes] in
             $0.node(named: node).map { selector.accepts($0.labels) } ?? true
         }
-        guard !isSelected else { return nil }
-        var setback: Setback = move.setback(on: node, "that node does not match the node selector")
         // A repetition would taint a node that the user has excluded.
-        setback.wrongNode = nil
-        return setback
+        return isSelected ? nil : move.finalSetback(on: node, "that node does not match the node selector")
     }
 
     /// Applies the plan's rules to the nodes that replacements have got. That copies the cluster, so it is done for all
@@ -119,11 +116,15 @@ extension MoveLoop {
 }
 
 extension Move {
-    /// For a replacement that has got the wrong node.
+    /// For a replacement that has got the wrong node, if the move may be repeated without that node.
     func setback(on node: String, _ reason: String) -> Setback {
-        let place: String = "the replacement of pod \(planned.pod) has got \(node)"
-        var setback = Setback(hasLeft ? .futile : .rejected, "\(place), which does not help: \(reason)")
+        var setback: Setback = finalSetback(on: node, reason)
         if node != planned.from { setback.wrongNode = node }
         return setback
+    }
+
+    func finalSetback(on node: String, _ reason: String) -> Setback {
+        let place: String = "the replacement of pod \(planned.pod) has got \(node)"
+        return Setback(hasLeft ? .futile : .rejected, "\(place), which does not help: \(reason)")
     }
 }
