@@ -73,12 +73,15 @@ extension SchedulerEngine {
 
     /// Records that the victims of a preemption could not be deleted. Its pod is tried again.
     public mutating func failPreemption(_ preemption: Preemption, _ failure: Preemption.Failure, now: Duration) {
-        if failure == .vetoed, let entry = pods[preemption.preemptor.name] { entry.vetoedNodes.append(preemption.node) }
+        let preemptor: Preemption.Pod = preemption.preemptor
+        if failure == .vetoed, let entry = pods[preemptor.name], entry.description.uid == preemptor.uid {
+            entry.vetoedNodes.append(preemption.node)
+        }
         for victim in preemption.victims {
             guard let entry = pods[victim.name], entry.description.uid == victim.uid else { continue }
             entry.isVictim = false
         }
-        retry(preemption.preemptor, now: now)
+        retry(preemptor, now: now)
     }
 
     /// Tries an unschedulable pod again after its backoff.
