@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import subprocess
 
 import pytest
 
@@ -208,6 +209,19 @@ def test_a_local_dependency_is_rendered_from_its_committed_archive(tmp_path, is_
     (change.root / "web/templates/claim.yaml").unlink()
     assert change.objects("shop", "--base", "HEAD") == [REMOVED_CLAIM] * is_ignored
     assert change.uncompared() == ["web/templates/claim.yaml"] * (not is_ignored)
+    assert ("helm dependency build" in str(change.report["notCompared"])) != is_ignored
+
+
+def test_helm_renders_the_archive_of_a_local_dependency(tmp_path):
+    files = {
+        **WEB_VERSIONS["1.0.0"],
+        "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n"
+        "dependencies: [{name: web, repository: 'file://../web', version: 1.0.0}]",
+        "shop/charts/web-1.0.0.tgz": archive(WEB_VERSIONS["1.1.0"]),
+    }
+    write(tmp_path, files)
+    output = subprocess.check_output([f"{RENDERERS}/helm", "template", tmp_path / "shop"], text=True)
+    assert "kind: Service" in output and "PersistentVolumeClaim" not in output
 
 
 def test_only_the_changed_release_is_rendered_and_the_checkout_is_locked(tmp_path):

@@ -59,6 +59,12 @@ struct ChangedFiles {
         if !file.exists || users.contains(where: { $0.hasErrors && !$0.isRendered }) { return .inFailedUnit }
         let title: String = first.title(repository.names)
         if !users.contains(where: \.isRendered) { return .withoutObject(reason: "\(title) is not rendered") }
+        let charts: LocalCharts = repository.renderer.charts
+        if users.allSatisfy({ $0.chart.map { charts.isArchived(file, in: $0) } == true }) {
+            return .withoutObject(
+                reason: "\(title) has a committed archive of this chart, which Helm renders instead",
+                remedy: "run `helm dependency build` after each change of the chart")
+        }
         if Chart.isTemplate(file), users.allSatisfy({ $0.chart != nil }) {
             return .withoutObject(reason: "no release has an object from this template", remedy: Self.remedy)
         }

@@ -30,6 +30,15 @@ struct LocalCharts: Sendable {
         return found
     }
 
+    /// Whether a file belongs to a `file://` dependency of which Helm renders an archive.
+    func isArchived(_ file: Path, in top: Chart) -> Bool {
+        closure(of: top).contains { chart in
+            chart.dependencies.contains {
+                directory(of: $0, in: chart)?.directory.contains(file) == true && source(of: $0, in: chart) == nil
+            }
+        }
+    }
+
     /// Whether `charts` has the directory or the archive of a dependency.
     func isVendored(_ dependency: ValueMap, in chart: Chart) -> Bool {
         archives(of: dependency, in: chart).contains(where: \.isCurrent)
