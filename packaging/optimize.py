@@ -27,7 +27,7 @@ UNCHANGED_ARCHIVES = ("libcrypto.a", "libsodium.a")
 #: BOLT cannot update the relative pointers in Swift's metadata, so each function keeps a jump at its old address.
 COMMON_FLAGS = ("--lite", "--force-patch")
 PERIOD_SECONDS = 8
-#: If a server has ended inside a spin lock of BOLT's, its child never does. It has written the blocks' counts by then.
+#: If a server has ended inside a spin lock of BOLT's, its child never does.
 LAST_PROFILE_SECONDS = 120
 
 
@@ -85,7 +85,7 @@ def run_with_children(words: list[str | pathlib.Path], lock: pathlib.Path, secon
             if command.wait() != 0:
                 sys.exit(f"the training has failed with status {command.returncode}")
             if subprocess.run(["flock", "--timeout", str(seconds), lock, "true"], check=False).returncode != 0:
-                print("==> a profile lacks some indirect calls, because its writer hangs", file=sys.stderr)
+                print("==> a profile may be incomplete, because its writer hangs", file=sys.stderr)
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(command.pid, signal.SIGKILL)
