@@ -32,6 +32,34 @@ import Testing
         cluster.remove("shy")
         #expect(cluster.decide(after: .seconds(11)) == ["preempt for important"])
     }
+
+    @Test(arguments: [false, true])
+    func avoidOnlyTheNodesOfTheirOwnVetoes(isRecreated: Bool) throws {
+        var engine = SchedulerEngine()
+        func pod(_ name: String, uid: String, priority: Int32) -> PodDescription {
+            PodDescription(
+                name: PodName("default", name), uid: uid, priority: priority,
+                requests: PodRequests(exact: ResourceAmounts(milliCPU: 1000)))
+        }
+        func preemption(at now: Duration) -> Preemption? {
+            if case .reject(let rejection) = engine.next(now: now) { rejection.preemption } else { nil }
+        }
+        for (node, priority) in [("a", Int32(1)), ("b", 2)] {
+            engine.upsert(NodeDescription(name: node, allocatable: ResourceAmounts(milliCPU: 1000, pods: 10)))
+            var victim = pod(node, uid: node, priority: priority)
+            victim.nodeName = node
+            engine.upsert(victim, now: .zero)
+        }
+        engine.upsert(pod("important", uid: "first", priority: 3), now: .zero)
+        let vetoed = try #require(preemption(at: .zero))
+        #expect(vetoed.node == "a")
+        if isRecreated {
+            engine.remove(pod: PodName("default", "important"))
+            engine.upsert(pod("important", uid: "second", priority: 3), now: .zero)
+        }
+        engine.failPreemption(vetoed, .vetoed, now: .zero)
+        #expect(preemption(at: .seconds(11))?.node == (isRecreated ? "a" : "b"))
+    }
 }
 
 /// A few small nodes with more pods than fit. Victims leave only by a later event.
