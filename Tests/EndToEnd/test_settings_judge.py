@@ -5,7 +5,8 @@ If Martlet starts and ignores a part of the file, it warns. `DIFFERENCES` lists 
 Each seed makes one mistake in each kind of file. MARTLET_SEEDS=0-9999 makes every mistake in every place.
 A case takes about 0.4 s of CPU time.
 
-The judge is v1.34. Of these samples, v1.36 reads only the WebhookAdmissionConfiguration differently: it is strict.
+The judge is v1.34. Of these samples, v1.36 reads only the WebhookAdmissionConfiguration differently: it is strict,
+and rejects the spelling v1alpha1.
 """
 
 import contextlib
