@@ -1,4 +1,5 @@
 import FakeAPI
+import Foundation
 import Monitoring
 import Synchronization
 import Testing
@@ -163,6 +164,27 @@ struct WorkersTests {
         #expect(counts.withLock { $0.done == 60 && $0.most <= 2 })
         running.cancel()
         await running.value
+    }
+
+    @Test("let other tasks run, and end when cancelled, although work never waits and the queue is never empty")
+    func shareThreads() async {
+        let workers = Workers<Int>(time: ManualTime())
+        let (count, callsMax) = (4 * ProcessInfo.processInfo.activeProcessorCount, 2_000_000)
+        let calls = Atomic(0)
+        let (signals, signal) = AsyncStream.makeStream(of: Void.self)
+        for key in 0..<count { workers.add(key) }
+        let running = Task {
+            await workers.run(count: count) { key in
+                let call = calls.add(1, ordering: .relaxed).newValue
+                if call == 10_000 { signal.finish() }
+                if call < callsMax { workers.add(key) }
+                return .done
+            }
+        }
+        for await _ in signals {}
+        running.cancel()
+        await running.value
+        #expect(calls.load(ordering: .relaxed) < callsMax)
     }
 
     @Test("try a failed key again when its pause is over")

@@ -33,6 +33,8 @@ public final class Workers<Key: WorkKey>: Sendable {
 
     /// Each parked key holds the objects of its work in memory.
     private static var parkedMax: Int { 1024 }
+    /// Work that never waits would keep its thread from all other tasks, including the one that stops the workers.
+    private static var keysPerTurn: Int { 8 }
 
     private let state: Mutex<State>
     private let time: any TimeSource
@@ -97,8 +99,11 @@ public final class Workers<Key: WorkKey>: Sendable {
             for await _ in starts {
                 group.addTask {
                     var next: Key? = await withCheckedContinuation { self.start($0) }
+                    var doneCount: Int = 0
                     while let key = next {
                         let outcome: Outcome = await guarded(key)
+                        doneCount += 1
+                        if doneCount.isMultiple(of: Self.keysPerTurn) { await Task.yield() }
                         next = await withCheckedContinuation { self.finish(key, outcome, $0) }
                     }
                 }
