@@ -73,21 +73,20 @@ extension SchedulerEngine {
 
     /// Records that the victims of a preemption could not be deleted. Its pod is tried again.
     public mutating func failPreemption(_ preemption: Preemption, _ failure: Preemption.Failure, now: Duration) {
-        let preemptor: Preemption.Pod = preemption.preemptor
-        if failure == .vetoed, let entry = pods[preemptor.name], entry.description.uid == preemptor.uid {
-            entry.vetoedNodes.append(preemption.node)
-        }
-        for victim in preemption.victims {
-            guard let entry = pods[victim.name], entry.description.uid == victim.uid else { continue }
-            entry.isVictim = false
-        }
-        retry(preemptor, now: now)
+        if failure == .vetoed { entry(of: preemption.preemptor)?.vetoedNodes.append(preemption.node) }
+        for victim in preemption.victims { entry(of: victim)?.isVictim = false }
+        retry(preemption.preemptor, now: now)
     }
 
     /// Tries an unschedulable pod again after its backoff.
     public mutating func retry(_ pod: Preemption.Pod, now: Duration) {
-        guard let entry = pods[pod.name], entry.description.uid == pod.uid else { return }
+        guard let entry = entry(of: pod) else { return }
         queue.retry(entry, now: now)
+    }
+
+    /// Returns nil if the pod is gone, also if another one has its name.
+    private func entry(of pod: Preemption.Pod) -> PodEntry? {
+        pods[pod.name].flatMap { $0.description.uid == pod.uid ? $0 : nil }
     }
 
     /// Returns the parts of the score of each feasible node, if the engine computes them.
