@@ -146,7 +146,7 @@ def test_the_text_of_a_change_to_a_base(tmp_path):
 
 def test_each_release_is_compared_with_itself(tmp_path):
     def app(name):
-        return application("web", "web", f"{{valueFiles: [values-{name}.yaml]}}")
+        return application("shop" if name == "new" else "web", "web", f"{{valueFiles: [values-{name}.yaml]}}")
 
     secret = manifest("Secret", "key", "stringData: {key: {{ randAlphaNum 20 }} }")
     change = Change(

@@ -17,6 +17,7 @@ from repositories import (
     manifest,
     needs_landlock,
     needs_renderers,
+    own_source,
     service,
     serving,
     write,
@@ -251,13 +252,76 @@ def test_a_named_directory_includes_what_it_deploys(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("file", "name", "prunes"),
-    [("test/b.yaml", "a", True), ("live/a.yaml", "b", True), ("new/a.yaml", "a", True), ("live/b.yaml", "a", False)],
+    ("file", "name", "claim"),
+    [
+        ("test/b.yaml", "a", "named"),
+        ("live/a.yaml", "b", "removed"),
+        ("new/a.yaml", "a", "named"),
+        ("live/b.yaml", "a", "kept"),
+    ],
 )
-def test_a_deployment_of_another_cluster_or_parent_prunes(tmp_path, file, name, prunes):
+def test_a_deployment_of_another_cluster_or_parent_may_prune(tmp_path, file, name, claim):
     old = {"live/a.yaml": flux("a", "a"), "test/a.yaml": service(), "a/db.yaml": flux("db", "db"), "db/a.yaml": CLAIM}
     done = Change(tmp_path, old, {"live/a.yaml": None} | {file: flux(name, "a")}).diff()
-    assert done.returncode == 1 and ("destructive" in done.stderr) == prunes
+    assert done.returncode == 1 and ("destructive" in done.stderr) == (claim == "removed")
+    assert ("may be pruned, including PersistentVolumeClaim data" in done.stdout) == (claim == "named")
+
+
+def test_a_deployment_that_moves_between_known_clusters_prunes(tmp_path):
+    old = {f"{cluster}/flux-system/sync.yaml": flux("root", cluster) for cluster in ("live", "test")}
+    old |= {"live/db.yaml": flux("db", "db"), "db/a.yaml": CLAIM}
+    change = Change(tmp_path, old, {"live/db.yaml": None, "test/db.yaml": flux("db", "db")})
+    assert REMOVED_CLAIM in change.objects() and change.uncompared() == []
+
+
+@pytest.mark.parametrize("top", [{}, {"apps/kustomization.yaml": "resources: [db.yaml]"}])
+def test_a_deployment_that_its_parent_leaves_behind_is_removed(tmp_path, top):
+    files = {"apps/db.yaml": flux("db", "db"), "db/a.yaml": CLAIM, "web/a.yaml": service(), **top}
+    on, off = ({"cluster/root.yaml": flux("root", path)} for path in ("apps", "web"))
+    assert REMOVED_CLAIM in Change(tmp_path / "off", files | on, off).objects()
+    assert "added PersistentVolumeClaim data:" in Change(tmp_path / "on", files | off, on).objects()
+
+
+@pytest.mark.parametrize("pattern", ["web/values-{}.yaml", "web/ci/{}-values.yaml"])
+def test_a_renamed_values_file_removes_nothing_for_certain(tmp_path, pattern):
+    before, after = map(pattern.format, "ab")
+    old = {**chart("web", claim=CLAIM, service=service()), before: "port: 81"}
+    change = Change(tmp_path / "renamed", old, {before: None, after: "port: 81"})
+    assert change.objects() == [] and change.uncompared() == [before, after]
+    assert "may be deleted, including PersistentVolumeClaim data" in str(change.report["notCompared"])
+    assert REMOVED_CLAIM in Change(tmp_path / "removed", old, {before: None}).objects()
+
+
+DEPLOYERS = {
+    "Kustomization": flux("web", "web/templates"),
+    "HelmRelease": custom("HelmRelease", "web", chart={"spec": {"chart": "web", "sourceRef": OWN_SOURCE}}),
+    "Application": custom("Application", "web", source={"repoURL": URL, "path": "web"}),
+}
+FLUX_KEEPS = "{kustomize.toolkit.fluxcd.io/prune: disabled}"
+HELM_KEEPS = "annotations: {helm.sh/resource-policy: keep}"
+ARGO_OPTIONS = "annotations: {argocd.argoproj.io/sync-options: '%s'}"
+
+
+@pytest.mark.parametrize(
+    ("deployer", "metadata", "removed", "is_kept"),
+    [
+        ("Kustomization", f"annotations: {FLUX_KEEPS}", "web/templates/a.yaml", True),
+        ("Kustomization", f"labels: {FLUX_KEEPS}", "cluster/web.yaml", True),
+        ("Kustomization", HELM_KEEPS, "web/templates/a.yaml", False),
+        ("HelmRelease", HELM_KEEPS, "web/templates/a.yaml", True),
+        ("HelmRelease", f"annotations: {FLUX_KEEPS}", "web/templates/a.yaml", False),
+        ("Application", HELM_KEEPS, "web/templates/a.yaml", False),
+        ("Application", ARGO_OPTIONS % "Prune=false", "web/templates/a.yaml", True),
+        ("Application", ARGO_OPTIONS % "Prune=false", "cluster/web.yaml", False),
+        ("Application", ARGO_OPTIONS % "Prune=false, Delete=false", "cluster/web.yaml", True),
+    ],
+)
+def test_a_claim_is_kept_only_by_the_annotation_of_its_deployer(tmp_path, deployer, metadata, removed, is_kept):
+    claim = CLAIM.replace("name: data", f"name: data\n  {metadata}")
+    old = {**chart("web", a=claim, b=service()), "cluster/web.yaml": DEPLOYERS[deployer]}
+    old |= own_source(old)
+    line = "removed PersistentVolumeClaim data:" if is_kept else REMOVED_CLAIM
+    assert metadata in claim and line in Change(tmp_path, old, {removed: None}).objects()
 
 
 HANDOVERS = {
@@ -268,6 +332,10 @@ HANDOVERS = {
     "new parent": (
         {"cluster/root.yaml": flux("root", "apps"), "apps/db.yaml": flux("db", "db")},
         {"apps/db.yaml": None, "apps/data.yaml": flux("data", "data"), "data/db.yaml": flux("db", "db")},
+    ),
+    "other directory": (
+        {"cluster/db.yaml": flux("db", "db")},
+        {"cluster/db.yaml": None, "cluster/data/db.yaml": flux("db", "db")},
     ),
     "values file": (
         {**chart("root", db=flux("db", "db")), "root/values-a.yaml": "a: 1"},

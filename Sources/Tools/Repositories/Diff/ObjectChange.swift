@@ -34,6 +34,8 @@ struct ObjectChange: Hashable {
         Definition.qualifiedKind: "removing the definition deletes all objects of its kind",
     ]
 
+    static func isLoss(_ removed: ObjectIdentity) -> Bool { losses[removed.qualifiedKind] != nil }
+
     /// Adds the marks of a removed object.
     mutating func markLoss() {
         if let message = Self.losses[identity.qualifiedKind] { marks.append(Mark(kind: .deletion, message: message)) }

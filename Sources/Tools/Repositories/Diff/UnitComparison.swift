@@ -52,7 +52,7 @@ struct UnitComparison {
         func isIncluded(_ manifest: Manifest, of unit: Unit, onlyIn other: Side) -> Bool {
             let file = name(manifest.origin.file)
             let start = (unit.deployer?.path ?? (unit.needsRendering ? unit.directory : nil)).map { names[$0] } ?? file
-            guard !unit.isNamed, other.included.contains(start), !included.contains(start) else { return false }
+            guard !unit.isNamed, isIncluded(start, onlyIn: other) else { return false }
             guard graph.isApplied(unit) else { return true }
             // A plain directory that gets its own kustomization is compared with it.
             let isConverted = other.byID[Unit.ID(directory: id(unit.id).directory, variant: "kustomization")] != nil
@@ -60,6 +60,23 @@ struct UnitComparison {
                 && other.objects[file]?.contains {
                     $0.kind == manifest.identity.kind && ObjectKey.mayRename(manifest.identity.name, to: $0.name)
                 } == true
+        }
+
+        /// Whether a unit begins at something that only the other version includes or deploys, so nothing applies it.
+        func beginsAlone(_ unit: Unit, unlikeIn other: Side) -> Bool {
+            guard let start = unit.deployer.map({ names[$0.path] }) else { return isSubstitute(unit, in: other) }
+            return isSubstitute(unit, in: other) || isIncluded(start, onlyIn: other)
+                || other.deployedFiles.contains(start) && !deployedFiles.contains(start)
+        }
+
+        /// Whether a unit of the layout has only taken the place of the first or the last deployment of its files.
+        func isSubstitute(_ unit: Unit, in other: Side) -> Bool {
+            let root: Unit.ID = id(unit.ancestors.first ?? unit.id)
+            return other.byID[id(unit.id)] == nil && other.replaced.contains(root) && !replaced.contains(root)
+        }
+
+        private func isIncluded(_ path: String, onlyIn other: Side) -> Bool {
+            other.included.contains(path) && !included.contains(path)
         }
 
         /// Whether an object of a plain directory belongs to a deployment in the other version.
@@ -88,10 +105,11 @@ struct UnitComparison {
     private let knowsNamespace: Bool
     private let old: Side
     private let new: Side
+    private let pruning: Pruning
     /// The earlier objects that still exist.
     private var kept: Set<PreviousVersions.Position> = []
     private var omissions: [Omission] = []
-    /// The units of both versions whose deploying object stays, but is applied by something else.
+    /// The removed units whose objects others may take over, and those others.
     private var handedOver: Set<Unit.ID> = []
     /// The earlier units that were rendered once more, by their indices.
     private var earlierRepetitions: [Int: Unit] = [:]
@@ -107,12 +125,16 @@ struct UnitComparison {
         new = Side(current, .current, names: names)
         names.trees = previous.trees
         old = Side(previous.repository, .previous, names: names)
+        pruning = Pruning(old: old.byID, new: new.byID, trees: previous.trees)
     }
 
     mutating func report(_ check: inout RepositoryCheck) async throws -> DiffReport {
-        handedOver = Set(old.units.flatMap(handover))
+        for unit in old.units where !old.beginsAlone(unit, unlikeIn: new) {
+            let successors: [Unit] = pruning.successors(of: unit).filter { !new.beginsAlone($0, unlikeIn: old) }
+            if !successors.isEmpty { handedOver.formUnion(successors.map(\.id) + [old.id(unit.id)]) }
+        }
         let earlier: [Int] = old.units.indices.filter {
-            isCompared(old.units[$0], of: old, with: new) && !isOrphaned(old.units[$0])
+            isCompared(old.units[$0], of: old, with: new) && !pruning.isOrphaned(old.units[$0])
         }
         let compared: [Int] = new.units.indices.filter { isCompared(new.units[$0], of: new, with: old) }
         coverage.old = earlier.map { covered(old.units[$0], of: old, with: new) }
@@ -140,11 +162,8 @@ struct UnitComparison {
     /// Also records why a unit or a part of it is left out.
     private mutating func isCompared(_ unit: Unit, of side: Side, with other: Side) -> Bool {
         let id: Unit.ID = side.id(unit.id)
-        let root: Unit.ID = side.id(unit.ancestors.first ?? unit.id)
-        // Such a unit of the layout has only taken the place of the first or the last deployment of its files.
-        let isSubstitute: Bool = other.byID[id] == nil && other.replaced.contains(root) && !side.replaced.contains(root)
-        // In a plain directory, that is decided for each file.
-        guard unit.isSelected, !isSubstitute || !unit.needsRendering else { return false }
+        // A plain directory is a substitute file by file.
+        guard unit.isSelected, !unit.needsRendering || !side.isSubstitute(unit, in: other) else { return false }
         // A component and a layer of values need not build alone.
         let isPart: Bool =
             unit.isComponent || unit.release?.origin == .environment && other.byID[id]?.isRendered != true
@@ -168,12 +187,8 @@ struct UnitComparison {
                         && other.names[$0.file] == unit.deployment.map { side.names[$0.file] })
         }
         guard let cause = failed ?? unexpanded else {
-            guard handedOver.contains(id), let file = unit.deployment?.file else { return true }
-            omissions.append(
-                Omission(
-                    version: side.version, unit: unit.title(side.names), file: side.names[file], line: 1,
-                    reason: "something else now applies the deployment, so its objects may be pruned", isWhole: true,
-                    isExpected: true))
+            guard handedOver.contains(id) else { return true }
+            omitHandover(of: unit, in: side)
             return false
         }
         omissions.append(
@@ -198,40 +213,21 @@ struct UnitComparison {
         return result
     }
 
-    /// Returns an earlier unit and its successors, if only the cluster knows whether its objects are pruned: all
-    /// objects that lead to it still begin at the same directory, but with other parents or values files.
-    private func handover(of unit: Unit) -> [Unit.ID] {
-        let id: Unit.ID = old.id(unit.id)
-        guard let own = unit.owners.last, new.byID[id] == nil else { return [] }
-        let start: Path = previous.trees.current(unit.start)
-        func units(of owner: ObjectIdentity) -> [Unit] {
-            new.byID.values.filter { other in
-                other.start == start && other.owners.suffix(1).contains { PreviousVersions.mayBeSame($0, owner) }
-            }
-        }
-        let successors: [Unit] = units(of: own).filter { old.byID[$0.id] == nil }
-        guard !successors.isEmpty, !successors.contains(where: { PreviousVersions.isReplaced(unit, by: $0) }),
-            unit.owners.allSatisfy({ !units(of: $0).isEmpty })
-        else { return [] }
-        return [id] + successors.map(\.id)
-    }
-
-    /// Whether the objects that leave an earlier unit stay in the cluster, whichever version Flux applies first.
-    private func keepsObjects(_ unit: Unit) -> Bool {
-        guard let deployment = unit.deployment, !deployment.mayPrune else { return false }
-        if let current = new.byID[old.id(unit.id)]?.deployment { return !current.mayPrune }
-        return deployment.orphans
-            && !new.units.contains { $0.deployment?.title == deployment.title && $0.deployment?.mayPrune == true }
-    }
-
-    /// Whether an earlier unit belongs to a deployment that is deleted without its objects.
-    private func isOrphaned(_ unit: Unit) -> Bool {
-        (unit.ancestors + [unit.id]).map(old.id).contains { id in
-            guard new.byID[id] == nil, let deployment = old.byID[id]?.deployment, deployment.orphans else {
-                return false
-            }
-            return !new.byID.contains { old.byID[$0.key] == nil && $0.value.deployment?.title == deployment.title }
-        }
+    /// Records a unit whose objects another one may take over, and names those whose loss would be destructive.
+    private mutating func omitHandover(of unit: Unit, in side: Side) {
+        let doubt: String =
+            unit.deployment == nil
+            ? "the values file may have been renamed or replaced, so the release's objects may be deleted"
+            : "something else now applies the deployment, so its objects may be pruned"
+        let endangered: [String] = unit.manifests.filter {
+            side.version == .previous && ObjectChange.isLoss($0.identity) && !pruning.keeps($0, of: unit)
+        }.map { identity(of: $0, in: unit).title }
+        let file: Path = unit.deployment?.file ?? unit.release?.values.last ?? unit.file
+        omissions.append(
+            Omission(
+                version: side.version, unit: unit.title(side.names), file: side.names[file], line: 1,
+                reason: doubt + (endangered.isEmpty ? "" : ", including \(endangered.joined(separator: ", "))"),
+                isWhole: true, isExpected: true))
     }
 
     /// The messages of errors and of tools are left out, since they can quote a Secret.
@@ -400,7 +396,7 @@ struct UnitComparison {
                 !settings.excludes(Path(resolving: file), object: manifest.identity)
             else { return nil }
             var object = ObjectChange(kind: .removed, identity: identity(of: manifest, in: unit), file: file)
-            if !keepsObjects(unit) { object.markLoss() }
+            if !pruning.keeps(manifest, of: unit) { object.markLoss() }
             return object
         }
     }
