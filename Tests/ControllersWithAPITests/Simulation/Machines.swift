@@ -18,6 +18,7 @@ struct Machines {
         _ = try await api.admin.create(
             CoreV1.Node {
                 $0.metadata.name = name
+                $0.metadata.labels["kubernetes.io/hostname"] = name
                 $0.metadata.annotations[CoreV1.Node.attachmentAnnotation] = "true"
                 $0.status.conditions = [CoreV1.NodeCondition { ($0.type, $0.status) = ("Ready", "True") }]
             })

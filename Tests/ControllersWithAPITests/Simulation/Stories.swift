@@ -183,11 +183,16 @@ extension Story {
             Step { try await $0.all(PolicyV1.PodDisruptionBudget.self).first?.status.currentHealthy == 4 },
         ])
 
-    /// A pod whose claims are made from templates.
+    /// A pod whose claims are made from templates. Its volume must not be on a node that another story loses.
     private static let templates = Story(
         namespace: "templates",
         objects: [
-            object("storage.k8s.io/v1", "StorageClass", "local", "provisioner: martlet.dev/host-path"),
+            object(
+                "storage.k8s.io/v1", "StorageClass", "local",
+                """
+                provisioner: martlet.dev/host-path
+                allowedTopologies: [{matchLabelExpressions: [{key: kubernetes.io/hostname, values: [n1]}]}]
+                """),
             object(
                 "resource.k8s.io/v1", "ResourceClaimTemplate", "gpu",
                 "spec: {spec: {devices: {requests: [{name: r, exactly: {deviceClassName: gpu}}]}}}"),
