@@ -67,19 +67,16 @@ struct Pruning {
         let metadata: Outline? = manifest.outline?["metadata"]
         func annotation(_ key: String) -> String { metadata?["annotations"]?[key]?.text ?? "" }
         let isKeptByHelm: Bool = annotation("helm.sh/resource-policy") == "keep"
-        switch unit.owners.last?.qualifiedKind {
-        case Deployments.kustomizationKind:
+        if unit.isOfFlux {
             let key: String = "kustomize.toolkit.fluxcd.io/prune"
             return annotation(key) == "disabled" || metadata?["labels"]?[key]?.text == "disabled"
-        case Deployments.helmReleaseKind:
-            return isKeptByHelm
-        case Deployments.applicationKind:
-            let options: [Substring] = annotation("argocd.argoproj.io/sync-options").split { $0 == "," || $0 == " " }
-            let survivesPruning: Bool = options.contains("Prune=false")
-            let survivesDeletion: Bool = isKeptByHelm || options.contains("Delete=false")
-            return survivesPruning && (survivesDeletion || new[trees.current(unit.id)] != nil)
-        default:
-            return false
         }
+        let deployer: String? = unit.owners.last?.qualifiedKind
+        guard deployer == Deployments.applicationKind else {
+            return deployer == Deployments.helmReleaseKind && isKeptByHelm
+        }
+        let options: [Substring] = annotation("argocd.argoproj.io/sync-options").split { $0 == "," || $0 == " " }
+        let survivesDeletion: Bool = isKeptByHelm || options.contains("Delete=false")
+        return options.contains("Prune=false") && (survivesDeletion || new[trees.current(unit.id)] != nil)
     }
 }
