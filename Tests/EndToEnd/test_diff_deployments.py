@@ -282,12 +282,12 @@ def test_a_deployment_that_its_parent_leaves_behind_is_removed(tmp_path, top):
     assert "added PersistentVolumeClaim data:" in Change(tmp_path / "on", files | off, on).objects()
 
 
-@pytest.mark.parametrize("pattern", ["web/values-{}.yaml", "web/ci/{}-values.yaml"])
-def test_a_renamed_values_file_removes_nothing_for_certain(tmp_path, pattern):
-    before, after = map(pattern.format, "ab")
+@pytest.mark.parametrize("before", ["web/values-a.yaml", "web/ci/a-values.yaml"])
+@pytest.mark.parametrize("after", ["web/values-b.yaml", "web/ci/b-values.yaml"])
+def test_a_renamed_values_file_removes_nothing_for_certain(tmp_path, before, after):
     old = {**chart("web", claim=CLAIM, service=service()), before: "port: 81"}
     change = Change(tmp_path / "renamed", old, {before: None, after: "port: 81"})
-    assert change.objects() == [] and change.uncompared() == [before, after]
+    assert change.objects() == [] and change.uncompared() == sorted([before, after])
     assert "may be deleted, including PersistentVolumeClaim data" in str(change.report["notCompared"])
     assert REMOVED_CLAIM in Change(tmp_path / "removed", old, {before: None}).objects()
 

@@ -27,9 +27,10 @@ struct Pruning {
 
     /// A values file that no deployment names can be renamed without a change of its release.
     private func releases(after unit: Unit) -> [Unit] {
-        guard let origin = unit.release?.origin, origin == .environment || origin == .test else { return [] }
+        func hasUnnamedValues(_ unit: Unit) -> Bool { [.environment, .test].contains(unit.release?.origin) }
+        guard hasUnnamedValues(unit) else { return [] }
         let chart: Path = trees.current(unit.directory)
-        return new.values.filter { old[$0.id] == nil && $0.directory == chart && $0.release?.origin == origin }
+        return new.values.filter { old[$0.id] == nil && $0.directory == chart && hasUnnamedValues($0) }
     }
 
     /// All objects that lead to the unit still exist, but have other parents, values files or directories.
