@@ -133,7 +133,8 @@ def main() -> None:
     parser.add_argument("--json", action="store_true")
     parser.set_defaults(on_etcd=False, members=1)
     asked = parser.parse_args()
-    asked.wire = Path(asked.martlet).with_name("martlet-wire")
+    asked.wire = asked.work.absolute() / "martlet-wire"
+    asked.wire.symlink_to(Path(asked.martlet).absolute())
     machine = yardstick.measure(asked.work)
     times: Times = defaultdict(lambda: defaultdict(list))
     steps = generated_steps(asked) if asked.objects else steps_of_manifests(asked)
